@@ -1,6 +1,7 @@
 /** Running one iteration in this process and watching each step, as `tutti try` and the replay of an import do. */
 
 export { CodeThread } from './generator/code/code-thread.ts';
+export { partialTeardown } from './generator/partial-teardown.ts';
 export type { TranscriptEntry } from './generator/protocols/protocol-parts.ts';
 export type { Decision } from './generator/scenario/flow/observer.ts';
 export type { RecordedValue } from './generator/scenario/metrics/metric-sink.ts';

@@ -70,6 +70,8 @@ export interface SimulatedTarget {
   iterationMs(slot: string): number;
   onceMs: number;
   fails: Hook | null;
+  /** Whether a failed setup has run a part of the teardown. */
+  isUndone?: boolean;
   /** Sees each request of a rate, and returns the response time that is recorded for it. */
   respond?: (job: GeneratorsJob) => number;
   /** Returns the response time of a later step of a rate. Without it, only the first step is recorded. */
@@ -272,7 +274,13 @@ export class FakeGenerators implements Generators {
     this.runHook = (part) => {
       witness.once.push({ part, ...seen() });
       const result: HookResult =
-        target.fails === part ? { ok: false, message: 'step "one": status 500' } : { ok: true, values: setupValues };
+        target.fails === part
+          ? {
+              ok: false,
+              message: 'step "one": status 500',
+              ...(target.isUndone && { teardown: { state: 'succeeded', durationMs: 5 } }),
+            }
+          : { ok: true, values: setupValues };
       return new Promise((resolve) => void world.after(target.onceMs, () => resolve(result)));
     };
     witness.cuts.set(job.slot, witness.cuts.get(job.slot) ?? []);

@@ -46,7 +46,7 @@ async function ended(sim: SimulatedCluster): Promise<RunReport> {
   if (report.setup !== undefined) {
     const teardowns = sim.witness.once.filter(({ part }) => part === 'teardown');
     expect([...iterations, ...teardowns].filter(({ hasValues }) => !hasValues)).toEqual([]);
-    if (report.teardown!.state === 'succeeded') expect(teardowns).toHaveLength(1);
+    if (report.teardown!.state === 'succeeded' && !sim.target.isUndone) expect(teardowns).toHaveLength(1);
   }
   if (planned === null) return report;
   expect(iterations.every(({ number }) => number < report.run.plannedIterations!)).toBe(true);
@@ -205,6 +205,15 @@ describe('setup and teardown', () => {
     const { run, teardown } = await ended(sim);
     expect([run.state, run.ended]).toEqual(['aborted', 'the setup failed: step "one": status 500']);
     expect([teardown!.state, partsOf(sim), sim.witness.iterations]).toEqual(['skipped', ['setup'], []]);
+  });
+
+  it('a failed setup reports the part of the teardown that it has run', async () => {
+    const sim = await submitted(plan);
+    Object.assign(sim.target, { fails: 'setup', isUndone: true });
+    const { run, setup, teardown } = await ended(sim);
+    expect([run.state, setup!.state, partsOf(sim)]).toEqual(['aborted', 'failed', ['setup']]);
+    expect(setup).not.toHaveProperty('teardown');
+    expect(teardown).toMatchObject({ state: 'succeeded', durationMs: 5 });
   });
 
   it.each([

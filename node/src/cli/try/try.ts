@@ -75,7 +75,8 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
   const secrets = await localSecretReader(settings, passedEnv)(loaded.plan);
   const located = withBaseUrl(loaded.plan, secrets);
   if (!located.ok) throw new TuttiError('PLAN_INVALID', located.message);
-  const { foundRowsProblem, withDefinitions, withShortPauses, tryScenario } = await import('../../load/trial.ts');
+  const { foundRowsProblem, partialTeardown, withDefinitions, withShortPauses, tryScenario } =
+    await import('../../load/trial.ts');
   let plan = options.thinkTime ? located.value : withShortPauses(located.value, 0);
   const { TryPrinter } = await import('./try-printer.ts');
   const mask = options.showSecrets === true ? noMask : new TrafficMask();
@@ -106,7 +107,11 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
       process.exitCode = exitCodes.unexpected;
     } else if (failure === null) {
       for (const scenario of plan.scenarios) await tryOne(`scenario ${scenario.name}`, scenario, values);
-      if (plan.teardown !== undefined) await tryOne('teardown', plan.teardown, values);
+    }
+    const teardown = (failure ?? noRows) === null ? (plan.teardown ?? null) : partialTeardown(plan, values);
+    if (teardown !== null) {
+      plan = { ...plan, teardown };
+      await tryOne('teardown', teardown, values);
     }
     if (plan.monitoring !== undefined) {
       const monitored = { plan, secrets: () => Promise.resolve(secrets) };

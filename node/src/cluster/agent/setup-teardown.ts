@@ -75,7 +75,14 @@ export class HookRunner {
     const rows = result.ok && hook === 'setup' && findsRows(plan) && { rowCounts: countRows(plan, result.values) };
     this.#outcomes.set(
       hook,
-      result.ok ? { state: 'succeeded', durationMs, ...rows } : { state: 'failed', durationMs, reason: result.message },
+      result.ok
+        ? { state: 'succeeded', durationMs, ...rows }
+        : {
+            state: 'failed',
+            durationMs,
+            reason: result.message,
+            ...(result.teardown && { teardown: result.teardown }),
+          },
     );
     scheduleReconcile();
   }

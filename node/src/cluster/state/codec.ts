@@ -58,13 +58,15 @@ const interval = z.strictObject({
 });
 
 export const hook = z.enum(['setup', 'teardown']);
+const succeeded = z.strictObject({ state: z.literal('succeeded'), durationMs: whole });
+const unsuccessful = z.strictObject({
+  state: z.enum(['failed', 'skipped']),
+  durationMs: whole.exactOptional(),
+  reason: z.string(),
+});
 export const hookOutcome = z.discriminatedUnion('state', [
-  z.strictObject({
-    state: z.literal('succeeded'),
-    durationMs: whole,
-    rowCounts: z.array(whole).readonly().exactOptional(),
-  }),
-  z.strictObject({ state: z.enum(['failed', 'skipped']), durationMs: whole.exactOptional(), reason: z.string() }),
+  succeeded.extend({ rowCounts: z.array(whole).readonly().exactOptional() }),
+  unsuccessful.extend({ teardown: z.discriminatedUnion('state', [succeeded, unsuccessful]).exactOptional() }),
 ]);
 export const visits = z.strictObject({ asOfMs: runMs, users: z.array(z.tuple([whole, runMs.nullable()])) });
 const blocks = z.array(z.tuple([whole, whole]).readonly()).readonly();

@@ -170,8 +170,20 @@ interface HookProgress {
 
 export type HookOutcome =
   /** A setup that finds rows reports the length of each table, which the reducer moves into the plan. */
-  | { readonly state: 'succeeded'; readonly durationMs: number; readonly rowCounts?: readonly number[] }
-  | { readonly state: 'failed' | 'skipped'; readonly durationMs?: number; readonly reason: string };
+  | (Succeeded & { readonly rowCounts?: readonly number[] })
+  /** A failed setup may have run a part of the teardown, whose outcome the reducer moves to that hook. */
+  | (Unsuccessful & { readonly teardown?: Succeeded | Unsuccessful });
+
+interface Succeeded {
+  readonly state: 'succeeded';
+  readonly durationMs: number;
+}
+
+interface Unsuccessful {
+  readonly state: 'failed' | 'skipped';
+  readonly durationMs?: number;
+  readonly reason: string;
+}
 
 /** The visits on one agent for which other agents may be waiting (ADR 132). */
 export interface AgentVisits extends Visits {

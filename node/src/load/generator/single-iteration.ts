@@ -14,39 +14,72 @@ import { RunContext, type RunInputs, type SharedValues } from './run-context.ts'
 import { type IterationStart, noRowYet } from './scenario/runner-interface.ts';
 import { startsWithRow } from '../plan/steps.ts';
 import { withFoundRows } from '../plan/found-rows.ts';
+import { flowOf, rowsIn } from '../plan/flow.ts';
+import { partialTeardown } from './partial-teardown.ts';
+import { isLogin } from './scenario/users/logins.ts';
+import { requestFieldsOf } from './scenario/users/request-fields.ts';
+import type { NamedValue } from './scenario/values/variables.ts';
 import { foundRowsProblem } from '../plan/rows.ts';
 
 export type HookResult =
   | { readonly ok: true; readonly values: SharedValues }
-  /** The message names the step, and shows no secrets. */
-  | { readonly ok: false; readonly message: string };
+  /** The message names the step, and shows no secrets. A failed setup has `teardown` if it has run a part of that. */
+  | { readonly ok: false; readonly message: string; readonly teardown?: PartialOutcome };
+
+type PartialOutcome =
+  | { readonly state: 'succeeded'; readonly durationMs: number }
+  | { readonly state: 'failed'; readonly durationMs: number; readonly reason: string };
+
+/** The cookies of the setup travel to the teardown among its values, under a name that no variable can have. */
+const setupCookies = 'setup:cookies';
 
 /** How often a single iteration checks for timeouts and for think times that have ended. */
 const wakeEveryMs = 10;
 
+type HookInputs = RunInputs & { readonly signal?: AbortSignal | undefined };
+
 /**
- * Runs the setup or the teardown of a plan, on its own connections and without adding to the run's measurements.
- * Rejects if the plan cannot be compiled.
+ * Runs the setup or the teardown of a plan, on its own connections and without adding to the run's measurements. A setup
+ * that fails undoes its work at once, because its values never leave this process. Rejects if the plan cannot be compiled.
  */
 export async function runHook(
   plan: Plan,
   hook: 'setup' | 'teardown',
-  inputs: RunInputs & { readonly signal?: AbortSignal | undefined },
+  inputs: HookInputs,
   platform: HttpPlatform = {},
 ): Promise<HookResult> {
   const scenario = plan[hook];
   if (scenario === undefined) return { ok: true, values: [] };
+  const { message, values } = await runSteps(plan, scenario, inputs, platform);
+  if (message === null) return { ok: true, values };
+  const teardown = hook === 'setup' ? partialTeardown(plan, values) : null;
+  if (teardown === null) return { ok: false, message };
+  const beganMs = monotonicMs();
+  const { message: reason } = await runSteps({ ...plan, teardown }, teardown, { ...inputs, values }, platform);
+  const durationMs = Math.round(monotonicMs() - beganMs);
+  return {
+    ok: false,
+    message,
+    teardown: reason === null ? { state: 'succeeded', durationMs } : { state: 'failed', durationMs, reason },
+  };
+}
+
+async function runSteps(
+  plan: Plan,
+  scenario: Scenario,
+  inputs: HookInputs,
+  platform: HttpPlatform,
+): Promise<{ readonly message: string | null; readonly values: SharedValues }> {
+  const isSetup = scenario === plan.setup;
   const measurements = createMeasurements({ ...plan, scenarios: [scenario] });
   const client = new HttpClient(plan, platform);
   // With the seed of the run, the hook would get the same random values as the first iteration.
-  const seed = inputs.seed ^ (hook === 'setup' ? 1 : 2);
+  const seed = inputs.seed ^ (isSetup ? 1 : 2);
   const ended = await iterateOnce({ ...inputs, seed, plan, scenario, client, platform, measurements });
-  if (ended === null) return { ok: false, message: 'it was stopped before it finished' };
+  if (ended === null) return { message: 'it was stopped before it finished', values: [] };
   const { failure, values } = ended;
-  if (failure !== null)
-    return { ok: false, message: describe(failure, scenario, measurements.scenarios[0]!.steps[failure.row]) };
-  const message = hook === 'setup' ? foundRowsProblem(plan, values) : null;
-  return message === null ? { ok: true, values } : { ok: false, message };
+  if (failure === null) return { message: isSetup ? foundRowsProblem(plan, values) : null, values };
+  return { message: describe(failure, scenario, measurements.scenarios[0]!.steps[failure.row]), values };
 }
 
 export interface SingleIteration extends RunInputs, Pick<ProtocolParts, 'plan' | 'client' | 'platform'> {
@@ -76,7 +109,9 @@ export async function iterateOnce(parts: SingleIteration): Promise<EndedIteratio
   const protocols = createProtocols(parts, await loadProtocols(alone));
   const sources = new RunContext(plan, parts, monotonicMs);
   const { authOf, runSecrets } = sources;
-  const scenarios = compileScenarios(plan, protocols, { ...parts, authOf, runSecrets, scenarios: [scenario] });
+  const scenarios = compileScenarios(plan, protocols, { ...parts, authOf, runSecrets, scenarios: [scenario] }).map(
+    (each) => ({ ...each, givenCookies: cookiesFor(parts) }),
+  );
   if (signal?.aborted === true) return null;
   let settle!: (ended: EndedIteration | null) => void;
   const ended = new Promise<EndedIteration | null>((resolve) => (settle = resolve));
@@ -97,13 +132,16 @@ export async function iterateOnce(parts: SingleIteration): Promise<EndedIteratio
         // mask it.
         const ofNode = new TrafficMask();
         for (const secret of variables.secrets()) ofNode.learn(secret);
+        const values = variables
+          .export()
+          .map((each): NamedValue =>
+            ofNode.withoutKnown(each.text) === each.text ? each : { ...each, isSecret: true },
+          );
+        const jar = scenario === plan.setup && plan.teardown !== undefined ? iteration.state.cookies : null;
+        if (jar !== null) values.push({ name: setupCookies, text: jar.toText(), isJson: false, isSecret: true });
         outcome = {
           failure: outcome?.failure ?? (failure && { ...failure, reason: iteration.mask().excerpt(failure.reason) }),
-          values:
-            outcome?.values ??
-            variables
-              .export()
-              .map((each) => (ofNode.withoutKnown(each.text) === each.text ? each : { ...each, isSecret: true })),
+          values: outcome?.values ?? values,
         };
       },
     },
@@ -121,6 +159,14 @@ export async function iterateOnce(parts: SingleIteration): Promise<EndedIteratio
     signal?.removeEventListener('abort', stop);
     runner.abandon();
   }
+}
+
+/** A teardown with a login of its own starts without cookies, because many sites show no login form to a member. */
+function cookiesFor({ plan, scenario, values = [] }: SingleIteration): string | undefined {
+  if (scenario !== plan.teardown) return undefined;
+  const steps = rowsIn(flowOf(scenario)).map((row) => scenario.steps[row]!);
+  if (steps.some((step) => isLogin(step.name, requestFieldsOf(plan, scenario, step)))) return undefined;
+  return values.find(({ name }) => name === setupCookies)?.text;
 }
 
 /** Gives a single iteration the rows of each set in their order, whatever the strategy. */

@@ -1,8 +1,6 @@
 /** Pipelines rely on these codes, so a code never changes its meaning. docs/reference/warnings.md explains each. */
 export const warningCodes = [
   // Sessions
-  'setup_login_misses_scenarios',
-  'setup_login_misses_teardown',
   'login_cleared',
   'borrowed_session',
   'login_form_not_cached',

@@ -198,7 +198,9 @@ class StandaloneRun implements RunControls {
     this.#cancelSetupTimeout?.();
     const durationMs = Math.round(this.#clock.nowMs() - beganMs);
     if (!result.ok) {
+      const { teardown } = result;
       this.#result.hooks[hook] = { state: 'failed', durationMs, reason: result.message };
+      if (teardown !== undefined) this.#result.hooks.teardown = teardown;
       return result.message;
     }
     this.#result.hooks[hook] = { state: 'succeeded', durationMs };

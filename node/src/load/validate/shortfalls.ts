@@ -6,6 +6,7 @@ import { at, listAt } from '../plan/raw-values.ts';
 import { planOf, schedulesOf } from '../plan/schedules.ts';
 import { type Path, toProblems } from '../plan/text.ts';
 import { rowShortages } from './warnings/data-warnings.ts';
+import { loginOfSetupAlone } from './warnings/session-warnings.ts';
 
 /** A reason why a plan cannot send its load. `key` is in the named scenario if that has it, and otherwise in the plan. */
 interface Shortfall {
@@ -16,7 +17,7 @@ interface Shortfall {
 
 /** Lists what is certain to keep a valid plan from sending all of its load, with its place in `text`. */
 export function shortfallProblems(plan: Plan, text: string): readonly PlanProblem[] {
-  const shortfalls = [...missingRows(plan), ...missedPacing(plan)];
+  const shortfalls = [...missingRows(plan), ...missedPacing(plan), ...missingLogin(plan)];
   if (shortfalls.length === 0) return [];
   const { document, lines } = readDocument(text);
   const scenarios = listAt(document?.value, 'scenarios');
@@ -51,3 +52,11 @@ const missedPacing = (plan: Plan): readonly Shortfall[] =>
       return { scenario: scenario.name, key: ['load', 'pacing'], message };
     });
   });
+
+/** Such a run would pass, because most sites show a stranger their login page with status 200. */
+function missingLogin(plan: Plan): readonly Shortfall[] {
+  const login = loginOfSetupAlone(plan);
+  if (login === null) return [];
+  const message = `only the setup logs in, with "${login.name}", and its cookies do not reach the users; log in under "onStart", or extract the cookie and send it in a Cookie header; if the users are anonymous, add "cookies: perIteration" to "config"`;
+  return [{ scenario: '', key: ['setup'], message }];
+}

@@ -31,6 +31,10 @@ export const corrections: readonly Correction[] = [
         }
       }),
   },
+  {
+    reason: 'the teardown has the cookies of the setup, and undoes a failed one',
+    avoid: ({ teardown, ...plan }) => (teardown && !plan.setup ? { ...plan, teardown } : plan),
+  },
 ];
 
 /** Returns a copy of the plan in which `change` has been applied to each step. */

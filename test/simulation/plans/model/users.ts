@@ -56,13 +56,15 @@ export function replay(
   const load = exchanges.filter((each) => !setup.includes(each) && !teardown.includes(each));
   const isInOrder = [...setup, ...load, ...teardown].every((each, at) => each === exchanges[at]);
   check(isInOrder, 'the setup comes first and the teardown last', 'they overlap with the load');
-  run.hasSetupFailed = !runHook(run, 'setup', setup);
+  const ofHooks = new Session();
+  run.hasSetupFailed = !runHook(run, 'setup', setup, ofHooks);
   if (run.hasSetupFailed) {
-    check(exchanges.length === setup.length, 'nothing follows a failed setup', 'more requests arrived');
+    check(load.length === 0, 'no load follows a failed setup', 'more requests arrived');
+    checkPartialTeardown(plan, teardown);
     return run;
   }
   for (const ofUser of groupByUser(plan, load)) new User(run).live(ofUser);
-  runHook(run, 'teardown', teardown);
+  runHook(run, 'teardown', teardown, ofHooks);
   run.iterations.sort((one, other) => one.number - other.number);
   return run;
 }
@@ -125,12 +127,32 @@ function end(iteration: Iteration, strand: Strand, hasSucceeded: boolean): Itera
   return Object.assign(iteration, { hasFailed: !hasSucceeded, endMs: strand.nowMs });
 }
 
-function runHook(run: Replay, name: 'setup' | 'teardown', exchanges: readonly Exchange[]): boolean {
+function runHook(run: Replay, name: 'setup' | 'teardown', exchanges: readonly Exchange[], session: Session): boolean {
   const steps = run.plan[name] ?? [];
-  const [iteration, strand] = begin(run, { name, steps }, new Session(), exchanges);
+  const [iteration, strand] = begin(run, { name, steps }, session, exchanges);
   const { hasFailed } = end(iteration, strand, strand.completes(steps));
   for (const [variable, value] of strand.variables) if (value !== undefined) run.variables.set(variable, value);
   return !hasFailed;
+}
+
+/** Checks only that no step runs without a value from the setup's responses, and not that all steps with one do. */
+function checkPartialTeardown(plan: Plan, exchanges: readonly Exchange[]): void {
+  const derived = new Set(flatten(plan.setup).flatMap(({ extract = [] }) => extract.map(({ name }) => name)));
+  const usesOne = (part: unknown): boolean =>
+    JSON.stringify(part)
+      .match(/\w+/g)
+      ?.some((word) => derived.has(word)) === true;
+  for (const step of [...flatten(plan.setup), ...flatten(plan.teardown)]) {
+    for (const [name, value] of Object.entries({ ...step.set, ...step.with })) if (usesOne(value)) derived.add(name);
+    if (step.forEach && usesOne(step.forEach.in)) derived.add(step.forEach.as);
+    if (!step.request || !exchanges.some(sentBy([step]))) continue;
+    check(
+      usesOne({ ...step.request, headers: null }),
+      'a failed setup is undone only by its values',
+      step.request.path,
+    );
+    for (const { name } of step.extract ?? []) derived.add(name);
+  }
 }
 
 class User {

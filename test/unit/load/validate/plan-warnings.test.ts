@@ -203,23 +203,6 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     { steps: get('/?a${urlEncode(user)}=1') },
   ],
   [
-    'cookies do not reach the scenarios',
-    { top: `setup: [${logIn()}]` },
-    { scenario: `onStart: [${logIn()}]` },
-    { config: 'cookies: perIteration' },
-    { top: `setup: [${logIn()}, {request: {method: POST, path: /products}}]` },
-    { top: `setup: [${logIn('ann', extract('token'))}]`, steps: get('/?t=${token}') },
-    {
-      top: `setup: [${logIn('ann', 'extract: [{type: cookie, name: s, cookie: s}]')}]`,
-      config: "customHeaders: {Cookie: 's=${s}'}",
-    },
-  ],
-  [
-    'cookies do not reach the teardown',
-    { steps: logIn(), top: `setup: [${logIn()}]\nteardown: [${get()}]` },
-    { top: `setup: [${logIn()}]\nteardown: [${logIn()}]` },
-  ],
-  [
     'in the session of "ann" or "bob"',
     { others: `${member('ann')}, ${member('bob')}` },
     { scenario: 'config: {cookies: perIteration}' },

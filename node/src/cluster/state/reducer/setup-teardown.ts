@@ -24,7 +24,12 @@ export function endHook(run: Run, { part, outcome }: CommandOf<'endOnce'>): RunO
   if (run[part]?.outcome !== undefined) return run;
   const ended: Run = { ...run, [part]: { ...run[part], outcome } };
   if (part === 'teardown') return run.abortReason === undefined ? ended : abortBeforeStart(ended, run.abortReason);
-  if (outcome.state !== 'succeeded') return abortBeforeStart(ended, run.abortReason ?? setupFailure(outcome.reason));
+  if (outcome.state !== 'succeeded') {
+    const { teardown, ...failed } = outcome;
+    const undone = teardown && { teardown: { ...run.setup, outcome: teardown } };
+    const reason = run.abortReason ?? setupFailure(outcome.reason);
+    return abortBeforeStart({ ...run, setup: { ...run.setup, outcome: failed }, ...undone }, reason);
+  }
   const { rowCounts, ...succeeded } = outcome;
   const counted: Run = {
     ...run,

@@ -44,6 +44,20 @@ export class CookieJar {
   #setCount = 0;
   #evicted = 0;
 
+  /** Restores the cookies of `toText`. */
+  static fromText(text: string): CookieJar {
+    const jar = new CookieJar();
+    for (const each of JSON.parse(Buffer.from(text, 'base64').toString()) as readonly unknown[])
+      jar.#store.store.putCookie(Cookie.fromJSON(each)!, () => undefined);
+    jar.#isForAllPaths = false;
+    return jar;
+  }
+
+  /** Returns all cookies in base64, so that a mask can hide the text without hiding their hosts and paths elsewhere. */
+  toText(): string {
+    return Buffer.from(JSON.stringify(this.#store.serializeSync()!.cookies)).toString('base64');
+  }
+
   /** Takes the cookies of a response. Returns how many it refused, plus those that it has evicted since the last call. */
   receive({ headers, origin, path, host, unixMs }: ReceivedCookies): number {
     const lost = headers.filter((header) => !this.set(header, origin, path, host, unixMs)).length + this.#evicted;

@@ -1,11 +1,11 @@
-import { accountField, loginWords, sendsAccount } from '../../generator/scenario/users/logins.ts';
+import { accountField, isLogin as looksLikeLogin, sendsAccount } from '../../generator/scenario/users/logins.ts';
 import { requestFieldsOf, type RequestFields } from '../../generator/scenario/users/request-fields.ts';
 import { credentialHeader } from '../../secrets/traffic-mask.ts';
 import { clearsCookies, iterationFlowOf, nodesOf, rowsIn, wholeFlowOf } from '../../plan/flow.ts';
 import { requestOf } from '../../plan/steps.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
 import { schedulesOf } from '../../plan/schedules.ts';
-import { readsIn, type SequenceUses } from './variable-uses.ts';
+import { readsIn, type SequenceUses, variableUses } from './variable-uses.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 
 /**
@@ -18,7 +18,6 @@ export function sessionWarnings(plan: Plan, uses: readonly SequenceUses[]): read
     .filter(({ isClosed }) => isClosed)
     .map(({ scenarios }) => scenarios.map((at) => sessions.get(plan.scenarios[at]!)!));
   return [
-    ...cookiesOfSetup(plan, sessions),
     ...plan.scenarios.flatMap((each) => clearedLogin(plan, sessions.get(each)!)),
     ...ofUsers.flatMap(borrowedSessions),
     ...ofUsers.flat().flatMap(uncachedForm),
@@ -38,7 +37,6 @@ interface Session {
   readonly reads: ReadonlySet<string>;
 }
 
-const sessionWords = /auth(?!or)|session/i;
 const tokenWords = /token|jwt|session|sid$|key|auth|ticket|cookie/i;
 const csrfWords = /[cx]srf|authenticity/i;
 
@@ -56,11 +54,7 @@ function sessionOf(plan: Plan, { sequence, all }: SequenceUses): Session {
   return { sequence, requests, login: requests.findLast(isLogin), hasCredentials, reads: readsIn(all) };
 }
 
-function isLogin(request: Request): boolean {
-  const words = `${request.step.name} ${request.path}`;
-  if (loginWords.test(words)) return request.method === 'POST' || sendsAccount(request);
-  return sessionWords.test(words) && !/register|sign[-_ ]?up/i.test(words) && sendsAccount(request);
-}
+const isLogin = (request: Request): boolean => looksLikeLogin(request.step.name, request);
 
 const isAnonymous = ({ login, hasCredentials, requests }: Session): boolean =>
   login === undefined && !hasCredentials && !requests.some(sendsAccount);
@@ -100,10 +94,12 @@ function clearedLogin(plan: Plan, { sequence, requests, hasCredentials, reads }:
   ];
 }
 
-function cookiesOfSetup(plan: Plan, sessions: ReadonlyMap<Scenario, Session>): readonly Warning[] {
-  const setup = plan.setup && sessions.get(plan.setup);
-  if (setup?.login === undefined || setup.hasCredentials) return [];
-  const { login, requests } = setup;
+/** Returns the login of the setup if the users seem to rely on it, although its cookies do not reach them. */
+export function loginOfSetupAlone(plan: Plan): Step | null {
+  if (plan.setup === undefined || plan.turnedOff?.length) return null;
+  const sessions = new Map(variableUses(plan).map((each) => [each.sequence, sessionOf(plan, each)]));
+  const { login, requests, hasCredentials } = sessions.get(plan.setup)!;
+  if (login === undefined || hasCredentials) return null;
   const later = requests.slice(requests.indexOf(login) + 1);
   const tokens = tokensOf([login, ...later]);
   const lacksSession = (sequence: Scenario): boolean => {
@@ -112,22 +108,7 @@ function cookiesOfSetup(plan: Plan, sessions: ReadonlyMap<Scenario, Session>): r
   };
   // A setup that goes on to write, or a plan of new visitors, logs in only to prepare the data.
   const isForItself = later.some(({ method }) => method !== 'GET') || plan.scenarios.every(({ cookies }) => cookies);
-  const problem = `the setup logs in with "${login.step.name}", but its cookies do not reach`;
-  const byHeader = 'extract the cookie with "type: cookie" and send it in a Cookie header';
-  return [
-    ...(!isForItself && plan.scenarios.every(lacksSession)
-      ? [
-          warning(
-            'setup_login_misses_scenarios',
-            'run',
-            `${problem} the scenarios, so their users are not logged in; log in under "onStart", or ${byHeader}`,
-          ),
-        ]
-      : []),
-    ...(plan.teardown !== undefined && lacksSession(plan.teardown)
-      ? [warning('setup_login_misses_teardown', 'run', `${problem} the teardown; log in there again, or ${byHeader}`)]
-      : []),
-  ];
+  return !isForItself && plan.scenarios.every(lacksSession) ? login.step : null;
 }
 
 const guestWords = /anonym|guest|(?:logged|signed)[-_ ]?out|unauthenticated/i;

@@ -1,4 +1,3 @@
-import { sequencesOf } from '../../plan/flow.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { schedulesOf } from '../../plan/schedules.ts';
 import { type Threshold } from '../../plan/thresholds.ts';

@@ -150,6 +150,13 @@ export const sendsAccount = (request: RequestFields): boolean =>
   (hasField(request, passwordField) && !isRead(request)) ||
   (loginWords.test(request.path) && request.fields.some(isEssential));
 
+/** Returns whether a step looks like a login, by its name and its request. */
+export function isLogin(name: string, request: RequestFields): boolean {
+  const words = `${name} ${request.path}`;
+  if (loginWords.test(words)) return request.method === 'POST' || sendsAccount(request);
+  return /auth(?!or)|session/i.test(words) && !/register|sign[-_ ]?up/i.test(words) && sendsAccount(request);
+}
+
 const hasField = ({ fields }: RequestFields, names: RegExp): boolean => fields.some(({ name }) => names.test(name));
 
 const isEssential = ({ name }: NameValue): boolean => !responseField.test(name) && !incidentalField.test(name);

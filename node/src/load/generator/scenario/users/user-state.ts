@@ -1,4 +1,4 @@
-import type { CookieJar, ReceivedCookies } from '../../http/cookie-jar.ts';
+import { CookieJar, type ReceivedCookies } from '../../http/cookie-jar.ts';
 import type { RequestChain, ResponseView } from '../response/response-view.ts';
 import type { Value, Variables } from '../values/variables.ts';
 import type { Account } from './account.ts';
@@ -18,6 +18,8 @@ export interface UserRules {
   readonly userVariables: readonly string[] | null;
   /** Null if the scenario has no login that must be kept apart from others. */
   readonly accountOf: ((variables: Variables) => Account) | null;
+  /** Only a teardown has them: the cookies of the setup, from `CookieJar.toText`. */
+  readonly givenCookies?: string | undefined;
 }
 
 /** What a user keeps for one scenario. */
@@ -83,6 +85,7 @@ export class UserState {
     this.#session = memory?.session ?? this.#shared;
     this.#stepKeys = memory?.stepKeys ?? null;
     this.#userVariables = scenario.userVariables;
+    if (scenario.givenCookies !== undefined) this.#session.cookies ??= CookieJar.fromText(scenario.givenCookies);
     if (!this.#session.isPerIteration) return;
     this.#session.cookies = this.#session.httpCache = null;
     for (const received of memory!.startCookies) this.#session.setCookies(received);
