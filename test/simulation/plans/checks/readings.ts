@@ -1,3 +1,4 @@
+import { warningCodes } from '../../../../node/src/load/plan/warning-codes.ts';
 import { Random } from '../../world/random.ts';
 import { checkEqual } from '../difference.ts';
 import { machineValues } from '../plan.ts';
@@ -16,29 +17,21 @@ const edits: readonly ((text: string, random: Random) => string)[] = [
 const inPlaceholders = (text: string, random: Random, change: (name: string) => string): string =>
   text.replace(/\$\{([\w.]+)\}/g, (found, name: string) => (random.chance(0.3) ? change(name) : found));
 
-/** The warnings of 0.9.0 about requests that are now sent rightly, fail, or are refused. */
-const replacedByRules: readonly string[] = ['idempotency_key_changes', 'value_not_encoded', 'extraction_needs_pick'];
+/** These codes remain, but 0.9.0 also gave them to plans that are now refused. */
+const partlyRefused: readonly string[] = ['too_few_unique_rows', 'list_sent_as_text'];
 
 /**
  * Removes what differs from 0.9.0 on purpose:
  * - An assertion no longer says which key had its path.
- * - `$scenarioIteration` is a foreign placeholder, even if the plan reads that variable nowhere.
- * - `too_few_unique_rows` has a third remedy.
- * - Two warnings are gone: one is a refusal, and a default replaces the other.
- * - `spelling_lost` no longer mentions a function of `True`, which is refused.
+ * - A part of a list or a map needs no `dyn` around it in any field.
+ * - The warnings about requests that are now sent rightly, fail, or are refused, are gone.
  */
 function withoutIntendedChanges(accepted: Accepted['plan']): Accepted['plan'] {
   const json = JSON.stringify(accepted)
     .replaceAll(',"hasKeyOfType":true', '')
-    .replaceAll('1.1, and True becomes true', '1.1')
-    .replace(/add rows, (write \\"strategy: cycle\\"), or end the load[^}]*?rows\\"/g, 'add rows, or $1');
+    .replace(/\$\{dyn\(([\w.[\]]+)\)\}/g, '$${$1}');
   const { warnings: all = [], ...plan } = JSON.parse(json) as Accepted['plan'];
-  const warnings = all.filter(
-    ({ code, subject }) =>
-      !subject.includes('scenarioIteration') &&
-      !/^(pacing_too_short|failures_not_judged)$/.test(code) &&
-      !replacedByRules.includes(code),
-  );
+  const warnings = all.filter(({ code }) => warningCodes.includes(code) && !partlyRefused.includes(code));
   return warnings.length === 0 ? plan : { ...plan, warnings };
 }
 
@@ -70,6 +63,8 @@ export async function compareReadings(
   for (const [at, edit] of edits.entries()) {
     const edited = { ...written, text: edit(written.text, new Random(seed, 'edits')) };
     const [expected, found] = [await readingOf(release, edited), await readingOf(current, edited)];
+    // The release took an unknown variable in a general header or an assertion for text.
+    if (found.problems?.includes('(for text, write')) continue;
     for (const key of Object.keys({ ...expected, ...found }) as (keyof typeof found)[])
       checkEqual(found[key], expected[key], `a plan has the ${key} that the release finds`, `edit ${at}`);
     if (found.problems !== undefined) notes.push('refuses the same');

@@ -32,6 +32,10 @@ export const corrections: readonly Correction[] = [
         }
       }),
   },
+  {
+    reason: 'the teardown has the cookies of the setup, and undoes a failed one',
+    avoid: ({ teardown, ...plan }) => (teardown && !plan.setup ? { ...plan, teardown } : plan),
+  },
 ];
 
 function withoutCodes<Part>(part: Part): Part {

@@ -1,6 +1,6 @@
 import { check, checkEqual } from '../difference.ts';
 import type { Attempt, Iteration, Replay } from '../model/iteration.ts';
-import { rowsOf, usesOf } from '../model/rows.ts';
+import { rowsOf } from '../model/rows.ts';
 import { flatten, mentions, stepsOf } from '../plan.ts';
 import { describe } from '../target.ts';
 import { attemptsOf, warningsOf, type Outcome } from './report.ts';

@@ -1,4 +1,4 @@
-import { accountField, loginWords, sendsAccount } from '../../generator/scenario/users/logins.ts';
+import { accountField, isLogin as looksLikeLogin, sendsAccount } from '../../generator/scenario/users/logins.ts';
 import { requestFieldsOf, type RequestFields } from '../../generator/scenario/users/request-fields.ts';
 import { credentialHeader } from '../../secrets/traffic-mask.ts';
 import { clearsCookies, iterationFlowOf, nodesOf, rowsIn, wholeFlowOf } from '../../plan/flow.ts';
@@ -18,6 +18,7 @@ export function sessionMistakes(plan: Plan, uses: readonly SequenceUses[]): read
     .filter(({ isClosed }) => isClosed)
     .map(({ scenarios }) => scenarios.map((at) => sessions.get(plan.scenarios[at]!)!));
   return [
+    ...loginOfSetupAlone(plan, sessions),
     ...plan.scenarios.flatMap((each) => clearedLogin(plan, sessions.get(each)!)),
     ...ofUsers.flatMap(borrowedSessions),
     ...ofUsers.flat().flatMap(uncachedForm),
@@ -37,7 +38,6 @@ interface Session {
   readonly reads: ReadonlySet<string>;
 }
 
-const sessionWords = /auth(?!or)|session/i;
 const tokenWords = /token|jwt|session|sid$|key|auth|ticket|cookie/i;
 const csrfWords = /[cx]srf|authenticity/i;
 
@@ -55,11 +55,7 @@ function sessionOf(plan: Plan, { sequence, all }: SequenceUses): Session {
   return { sequence, requests, login: requests.findLast(isLogin), hasCredentials, reads: readsIn(all) };
 }
 
-function isLogin(request: Request): boolean {
-  const words = `${request.step.name} ${request.path}`;
-  if (loginWords.test(words)) return request.method === 'POST' || sendsAccount(request);
-  return sessionWords.test(words) && !/register|sign[-_ ]?up/i.test(words) && sendsAccount(request);
-}
+const isLogin = (request: Request): boolean => looksLikeLogin(request.step.name, request);
 
 const isAnonymous = ({ login, hasCredentials, requests }: Session): boolean =>
   login === undefined && !hasCredentials && !requests.some(sendsAccount);
@@ -97,6 +93,23 @@ function clearedLogin(plan: Plan, { sequence, requests, hasCredentials, reads }:
       message: `"${name}" logs in under "onStart", which runs only once, so after "clearCookies" a user stays logged out; ${remedy} "cookies: perIteration" in "config" to begin each iteration with the cookies of "onStart"`,
     },
   ];
+}
+
+function loginOfSetupAlone(plan: Plan, sessions: ReadonlyMap<Scenario, Session>): readonly Mistake[] {
+  const setup = plan.setup && sessions.get(plan.setup);
+  if (setup?.login === undefined || setup.hasCredentials) return [];
+  const { sequence, login, requests } = setup;
+  const later = requests.slice(requests.indexOf(login) + 1);
+  const tokens = tokensOf([login, ...later]);
+  const lacksSession = (scenario: Scenario): boolean => {
+    const session = sessions.get(scenario)!;
+    return isAnonymous(session) && !tokens.some(({ name }) => session.reads.has(name));
+  };
+  // A setup that goes on to write, or a plan of new visitors, logs in only to prepare the data.
+  const isForItself = later.some(({ method }) => method !== 'GET') || plan.scenarios.every(({ cookies }) => cookies);
+  if (isForItself || !plan.scenarios.every(lacksSession)) return [];
+  const message = `only the setup logs in, with "${login.step.name}", and its cookies do not reach the users; log in under "onStart", or extract the cookie and send it in a Cookie header; if the users are anonymous, add "cookies: perIteration" to "config"`;
+  return [{ sequence, step: login.step, message }];
 }
 
 const guestWords = /anonym|guest|(?:logged|signed)[-_ ]?out|unauthenticated/i;
