@@ -130,6 +130,13 @@ async function release(runs: Runs): Promise<string[]> {
   const isRefused = difference === undefined;
   // The previous release took the user that was free last, and no edit of the plan avoids that choice.
   if (usersTakeTurns(plan)) return ['corrected: the users of a rate take turns'];
+  const { report } = await runs.on(1);
+  const hasFailingUsers = runningScenarios(plan).some((each) => {
+    const { model, users, pacing } = loadOf(plan, each);
+    const hasFailed = report.scenarios.some(({ name, failed }) => name === each.name && failed > 0);
+    return model === 'concurrent' && users !== 1 && pacing === undefined && hasFailed;
+  });
+  if (hasFailingUsers) return ['corrected: a virtual user that fails waits as long as a success takes'];
   for (const { reason, avoid } of corrections) {
     if (isDeepStrictEqual(avoid(plan), plan)) continue;
     plan = avoid(plan);
