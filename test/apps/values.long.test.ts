@@ -20,14 +20,16 @@ const post = (path: string, more = ''): string => `{request: {method: POST, path
 /** Returns the steps that send all values of a source to every place. */
 function stepsOf({ source, cases }: Row): string {
   const templates = cases.map(({ variable }) => `\${${variable}}`);
-  const fields = (prefix = ''): string => cases.map(({ name }, at) => `${prefix}${name}: '${templates[at]!}'`).join();
+  // A step fails if it would send null as text, unless it asks for that word.
+  const texts = cases.map((each, at) => (each.value === null ? `\${toJson(${each.variable})}` : templates[at]!));
+  const fields = (prefix = ''): string => cases.map(({ name }, at) => `${prefix}${name}: '${texts[at]!}'`).join();
   const { variable: flag, value } = cases.find(({ unquoted }) => unquoted === true)!;
   return `
-- ${post(`${source}/path/${templates.join('/')}`).replace('{', '{name: path, ')}
+- ${post(`${source}/path/${texts.join('/')}`).replace('{', '{name: path, ')}
 - ${post(`${source}/query`, `queryParams: {${fields()}}`)}
 - ${post(`${source}/header`, `headers: {${fields('X-')}}`)}
 - ${post(`${source}/form`, `form: {${fields()}}`)}
-- ${post(`${source}/multipart`, `multipart: [${cases.map(({ name }, at) => `{name: ${name}, value: '${templates[at]!}'}`).join()}]`)}
+- ${post(`${source}/multipart`, `multipart: [${cases.map(({ name }, at) => `{name: ${name}, value: '${texts[at]!}'}`).join()}]`)}
 - ${post(`${source}/body`, `body: '${templates.join('/')}'`)}
 - {if: ${value === true ? flag : `bool(${flag})`} != true, request: {method: DELETE, path: /${source}/guarded}}
 - request:
@@ -130,6 +132,5 @@ it(
       token: { form: { ...fields, grant_type: ['client_credentials'] } },
     });
     expect(report.totals.failedRequests).toBe(0);
-    expect(report.warnings).toContainEqual(expect.stringContaining('sent the word null'));
   },
 );

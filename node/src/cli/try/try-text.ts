@@ -202,14 +202,13 @@ function wordsOf(decision: Decision, scenario: Scenario, valueOf: (name: string)
     case 'effect':
       return decision.words;
     case 'resources': {
-      const { requests, cached, skippedHosts, isCut } = decision;
+      const { requests, cached, skippedHosts } = decision;
       const hosts = clip(mask.text([...new Set(skippedHosts)].join(', ')), 300);
       return [
         `resources: ${formatCounted(requests, 'request')}, ${formatCount(cached)} cached`,
         ...(hosts === ''
           ? []
           : [`${formatCount(skippedHosts.length)} skipped, because resources.hosts lacks ${hosts}`]),
-        ...(isCut ? ['the page is too large to fetch them all'] : []),
       ].join('; ');
     }
     case 'call':

@@ -24,13 +24,12 @@ export type SentCount =
   /** The requests other than GET and HEAD, of a step whose method has variables. */
   | 'submissions'
   | 'redirectedToGet'
-  /** The lists that were longer than the `max` of a `forEach`, and the part of them in which that was the default. */
+  /** The lists that were longer than the `max` of a `forEach`. */
   | 'cutLists'
-  | 'cutListsByDefault'
   | 'cutBodies'
   | 'cutPages'
-  /** By its position in `textValuesAt`, how often a `${...}` was a list or null. */
-  | `${'lists' | 'nulls'}AsText${number}`
+  /** By its position in `textValuesAt`, how often a `${...}` was a list. */
+  | `listsAsText${number}`
   /** By divisor, the iterations whose remainder was recorded. */
   | `divided${number}`
   /** By the id of a `RowSource`, the iterations that read a row. */

@@ -15,6 +15,8 @@ export type FlowNode<ScopeType = 'scope'> =
       readonly in: string;
       readonly as: string;
       readonly max: number;
+      /** Present if the plan writes the `max` that is also the default. Only the default fails for a longer list. */
+      readonly hasOwnMax?: true;
       readonly parallel?: number;
     })
   /**

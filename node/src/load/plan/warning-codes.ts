@@ -86,11 +86,6 @@ export const warningCodes = [
   'request_never_changed',
   'branch_never_taken',
   'list_always_empty',
-  'null_sent_as_text',
-  'list_cut_off',
-  'body_cut_off',
-  'page_cut_off',
-  'resources_cut_off',
   'resources_on_other_hosts',
   'no_resources',
   // Other entries

@@ -35,6 +35,11 @@ export const corrections: readonly Correction[] = [
     reason: 'the teardown has the cookies of the setup, and undoes a failed one',
     avoid: ({ teardown, ...plan }) => (teardown && !plan.setup ? { ...plan, teardown } : plan),
   },
+  {
+    reason: 'null takes the default of an extraction',
+    avoid: (plan) =>
+      withSteps(plan, ({ extract: [first] = [] }) => first?.jsonPath === '$.none' && (first.jsonPath = '$.token')),
+  },
 ];
 
 /** Returns a copy of the plan in which `change` has been applied to each step. */

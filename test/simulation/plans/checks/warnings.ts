@@ -34,7 +34,6 @@ const claims: Readonly<Record<string, (evidence: Evidence) => boolean | null>> =
   list_always_empty: neverRan,
   request_never_changed: ({ attempts, figures }) =>
     new Set(textsOf(attempts)).size === 1 && attempts.length === figures['requests'],
-  null_sent_as_text: ({ attempts }) => textsOf(attempts).some((text) => /null|Basic/.test(text)),
   list_sent_as_text: ifSent((text) => /","[^"]*(?:\\"[^"]*)*\[|Basic/.test(text)),
   missing_content_type: ifSent((text) => !text.includes('content-type')),
   template_in_body_file: ifSent((text) => text.includes('${')),

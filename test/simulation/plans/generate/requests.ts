@@ -106,7 +106,13 @@ export function extraction(
   if (dice.uses('filters', 0.4)) return many({ type: 'jsonPath', jsonPath: `$.items[?${filter}].id` }, 'whole');
   const fields = { token: 'word', count: 'whole', price: 'decimal', done: 'boolean', none: 'any' } as const;
   return dice.pick<Drawn>([
-    ...Object.entries(fields).map(([name, kind]) => ({ type: 'jsonPath' as const, jsonPath: `$.${name}`, kind })),
+    // Null takes the default. Without one, it would fail requests that must be sent.
+    ...Object.entries(fields).map(([name, kind]) => ({
+      type: 'jsonPath' as const,
+      jsonPath: `$.${name}`,
+      kind,
+      ...(name === 'none' && { default: 'none' }),
+    })),
     { type: 'header', header: 'X-Token', kind: 'word' },
     optional({ type: 'jsonPath', jsonPath: '$.extra' }, 'word'),
     many({ type: 'jsonPath', jsonPath: '$.items[*].id' }, 'whole'),

@@ -163,7 +163,8 @@ function isMet(assertion: Assertion, answer: Answer, lookup: Lookup): boolean {
 export function extract(extraction: Extraction, chain: readonly Answer[], lookup: Lookup): Value | undefined {
   const { type, pick } = extraction;
   const matches = matchesOf(extraction, chain, lookup);
-  if (matches.length === 0 && extraction.default !== undefined) return compute(extraction.default, lookup);
+  const isMissing = matches.length === 0 || extraction.jsonPath === '$.none';
+  if (isMissing && extraction.default !== undefined) return compute(extraction.default, lookup);
   if (pick === 'all') return matches;
   if (pick === undefined && type === 'jsonPath' && matches.length > 1) throw new Failure('several matches');
   return matches.at(pick === 'last' ? -1 : 0);

@@ -1,10 +1,9 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
+import { formatCount } from '../../../lib/text/format-number.ts';
 import { distinctCount, sentCount, type SentValues } from '../../measure/sent.ts';
 import { childrenOf, columnVariables, iterationFlowOf, rowsIn } from '../../plan/flow.ts';
-import { resourceLimits, sentFields } from '../../plan/steps.ts';
-import { planLimits } from '../../plan/limits.ts';
-import type { FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
+import { sentFields } from '../../plan/steps.ts';
+import type { FlowNode, Plan, Scenario } from '../../plan/plan.ts';
 import { namesIn, tokensOf } from '../../syntax/expression-text.ts';
 import { variablesOf } from '../../syntax/template.ts';
 import type { RunReport, ScenarioReport } from '../../result/schema/report.ts';
@@ -46,7 +45,6 @@ export function stepWarnings({ scenarios }: RunReport, input: ReportInput): read
     return [
       ...gaps,
       ...report.steps.flatMap((_, row) => resourceWarnings(report, row)),
-      ...steps.flatMap(({ sent }, row) => lostParts(report, row, planned.steps[row]!, sent)),
       ...(report.succeeded < minIterations
         ? []
         : [...equalRequests(scenario), ...skippedBlocks(scenario, iterationFlowOf(planned))]),
@@ -74,47 +72,6 @@ function missedRemainders({ name }: ScenarioReport, sent: SentValues | null): re
         { divisor, seen },
       );
     });
-}
-
-/** Warns of what a redirect or a limit has taken away, unless the plan probably expects it. */
-function lostParts(
-  report: ScenarioReport,
-  row: number,
-  { extract }: Step,
-  sent: SentValues | null,
-): readonly Warning[] {
-  const [title, subject] = [titleOf(report, row), subjectOf(report, row)];
-  const lists = sentCount(sent, 'cutListsByDefault');
-  const bodies = sentCount(sent, 'cutBodies');
-  const pages = sentCount(sent, 'cutPages');
-  // The first match is right even if the page goes on, and an extraction without a match reports the limit itself.
-  const needsWholePage = extract.some(
-    (each) => each.type === 'css' && ((each.pick ?? 'first') !== 'first' || each.default !== undefined),
-  );
-  return [
-    lists > 0 &&
-      warning(
-        'list_cut_off',
-        subject,
-        `the forEach at ${title} cut off ${formatCounted(lists, 'list')} after ${planLimits.defaultElements} elements; raise "max"`,
-        { lists },
-      ),
-    bodies > 0 &&
-      warning(
-        'body_cut_off',
-        subject,
-        `the size limit cut off ${formatCounted(bodies, 'response')} of ${title}, so assertions and extractions saw only the beginning; request less, or check only the headers`,
-        { bodies },
-      ),
-    pages > 0 &&
-      needsWholePage &&
-      warning(
-        'page_cut_off',
-        subject,
-        `the limit of elements cut off ${formatCounted(pages, 'page')} of ${title}, so selectors saw only the beginning; use a regex`,
-        { pages },
-      ),
-  ].filter((each) => each !== false);
 }
 
 function equalRequests({ plan, planned, report, changing }: ObservedScenario): readonly Warning[] {
@@ -205,20 +162,11 @@ function mayBeEmptyByMistake({ plan, planned }: ObservedScenario, list: string):
 const alwaysSends = (node: FlowNode): boolean =>
   'step' in node || (node.type !== 'if' && node.type !== 'forEach' && childrenOf(node).some(alwaysSends));
 
-/** Warns of a row of resources that has fetched nothing, or only a part of its pages' resources. */
+/** Warns of a row of resources that has fetched nothing. */
 function resourceWarnings(report: ScenarioReport, row: number): readonly Warning[] {
-  const { resources, requests, failed, cutOff } = report.steps[row]!;
+  const { resources, requests, failed } = report.steps[row]!;
   if (resources === undefined) return [];
   const [title, subject] = [titleOf(report, row), subjectOf(report, row)];
-  if (cutOff?.pages !== undefined)
-    return [
-      warning(
-        'resources_cut_off',
-        subject,
-        `${title} may lack resources of ${formatCounted(cutOff.pages, 'page')}, which exceeded ${formatCount(resourceLimits.perPage)} resources or a size limit; request a smaller page`,
-        { pages: cutOff.pages },
-      ),
-    ];
   if (requests + failed + resources.cached > 0) return [];
   return [
     resources.skipped > 0

@@ -1,7 +1,7 @@
 import { authFieldsOf, authHeaderOf, authsOf, readsOf, requestOf } from '../../plan/steps.ts';
 import { columnVariables, variablesUnsetAt } from '../../plan/flow.ts';
 import { formOf, type Auth, type NameValue, type Plan, type Scenario, type Step } from '../../plan/plan.ts';
-import { isSecretName, parseTemplate, type Template } from '../../syntax/template.ts';
+import { isSecretName, parseTemplate, placeholdersOf, type Template } from '../../syntax/template.ts';
 import { isFromIap } from '../http/iap.ts';
 import type { Authorizer, Credentials, MissingCredentials } from '../scenario/flow/actions.ts';
 import { FieldValues } from '../scenario/values/field-values.ts';
@@ -95,6 +95,7 @@ class AuthTemplate {
   readonly #front: AuthTemplate | null;
   readonly #auth: Auth;
   readonly #fields: readonly (readonly [name: string, value: Template])[];
+  readonly #placeholders: readonly string[];
   readonly #form: readonly (readonly [name: string, values: FieldValues])[];
 
   constructor(auth: Auth, columns: ReadonlySet<string>, front: AuthTemplate | null = null) {
@@ -105,6 +106,7 @@ class AuthTemplate {
     this.#fields = Object.entries<unknown>(auth).flatMap(([name, text]) =>
       typeof text === 'string' && text.includes('${') ? [[name, parseTemplate(text)] as const] : [],
     );
+    this.#placeholders = this.#fields.flatMap(([, value]) => placeholdersOf(value));
     this.#form = formOf(auth).map((field) => [field.name, new FieldValues(field)]);
     this.variables = [...readsOf(authFieldsOf(auth), columns), ...(front?.variables ?? [])];
   }
@@ -112,7 +114,9 @@ class AuthTemplate {
   /** Fills in the variables. Returns null if a template cannot be rendered. `variables.problem` then says why. */
   render(variables: Variables): Auth | null {
     const filled: Record<string, unknown> = { ...this.#auth };
+    variables.listsAndNulls = null;
     for (const [name, value] of this.#fields) if ((filled[name] = variables.render(value)) === null) return null;
+    if (variables.refusesNull(this.#placeholders)) return null;
     if (this.#front !== null && (filled['google'] = this.#front.render(variables)) === null) return null;
     if (this.#form.length === 0) return filled as Auth;
     const form: NameValue[] = [];

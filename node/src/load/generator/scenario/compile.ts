@@ -1,5 +1,6 @@
 import { invariant } from '../../../lib/invariant.ts';
 import { columnVariables, flowOf, hasLastingUsers, isRepeatedStep, rowsIn, variablesSetBy } from '../../plan/flow.ts';
+import { planLimits } from '../../plan/limits.ts';
 import { kindOf, loadsResources } from '../../plan/steps.ts';
 import type { FlowKey, FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
 import { scheduleOf } from '../../plan/schedules.ts';
@@ -153,12 +154,12 @@ class FlowCompiler {
       }
       case 'forEach': {
         const { in: source, as, max, parallel = 1 } = node;
-        // Request one element more than `max`, which shows whether the list was cut.
+        const mayCut = max !== planLimits.defaultElements || node.hasOwnMax === true;
         return {
           type: 'forEach',
           row,
           source: maskExpression(source),
-          list: compileList(source, max + 1),
+          list: compileList(source, max, mayCut),
           as,
           max,
           parallel,

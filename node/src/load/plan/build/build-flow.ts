@@ -1,3 +1,4 @@
+import { planLimits } from '../limits.ts';
 import { groupBy } from '../../../lib/collections.ts';
 import { jsonOf } from './values.ts';
 import { buildStep, buildThinkTime } from './build-step.ts';
@@ -88,8 +89,9 @@ class FlowBuilder {
     const group = isGroup ? this.groups.push({ name, kind: 'group' }) - 1 : null;
     let steps = [...this.#action(input, path), ...this.#effects(input, path)];
     if (forEach !== undefined) {
-      const { parallel, ...loop } = forEach;
-      steps = [{ type: 'forEach', ...loop, ...(parallel > 1 && { parallel }), steps }];
+      const { parallel, max = planLimits.defaultElements, ...loop } = forEach;
+      const own = forEach.max === planLimits.defaultElements && { hasOwnMax: true as const };
+      steps = [{ type: 'forEach', ...loop, max, ...own, ...(parallel > 1 && { parallel }), steps }];
     }
     if (repeat !== undefined) {
       const total = isSingleRow(input)

@@ -67,7 +67,9 @@ const forEach = z
       { title: 'a variable name', description: 'The variable that holds the element.', mask: 'prose' },
       variableNameProblem,
     ),
-    max: rounds('The maximum number of elements; further ones are skipped.').default(planLimits.defaultElements),
+    max: rounds(
+      `The maximum number of elements; further ones are skipped. Without it, a list of more than ${planLimits.defaultElements} fails.`,
+    ).optional(),
     parallel: wholeNumber('How many elements are handled at the same time.', {
       min: 1,
       max: planLimits.stepsPerScenario,

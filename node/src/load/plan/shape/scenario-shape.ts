@@ -19,6 +19,7 @@ const flowNode = z.discriminatedUnion('type', [
     in: z.string(),
     as: z.string(),
     max: z.number(),
+    hasOwnMax: z.literal(true).exactOptional(),
     parallel: z.number().exactOptional(),
     steps: flow,
   }),

@@ -4,6 +4,8 @@ import { double, fromJson } from './types.ts';
 
 /** The response, event or message that a step has received. */
 export interface Subject {
+  /** Whether `body` is only the beginning of a longer one. */
+  readonly isBodyCut?: boolean;
   readonly body: string;
   /** Null if the body is not JSON. Long numbers in `exactValue` are BigInt. */
   readonly json: { readonly exactValue: unknown } | null;

@@ -87,9 +87,7 @@ it.each<[Extraction, number, string]>([
   [{ type: 'regex', name: 'id', regex: '<b>' }, 3_000_000, 'the first 10 MiB'],
 ])('names the limit behind which a value may be: %j', (extraction, lines, limit) => {
   const view = aResponse({ body: `${'<br>'.repeat(lines)}<b>7</b>` });
-  expect(new Extractor([extraction]).extract(view, view.variables)).toBe(1);
-  expect(view.variables.whyUnset('id')).toContain(limit);
-  expect(whyMissing(extraction, view)).toContain(limit);
+  expect(() => new Extractor([extraction]).extract(view, view.variables)).toThrow(limit);
 });
 
 it('a variable can be the position in a selector', () => {

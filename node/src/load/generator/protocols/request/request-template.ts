@@ -77,16 +77,16 @@ export class RequestTemplate {
     if (this.#fixed !== null) return this.#fixed;
     variables.listsAndNulls = null;
     const request = variables.bounded(() => this.#render(variables, random));
-    if (request !== null && recorder !== null) this.#countListsAndNulls(variables, recorder);
-    return request;
+    if (request === null || variables.listsAndNulls === null) return request;
+    return this.#checkTextValues(variables, recorder) ? request : null;
   }
 
-  #countListsAndNulls({ listsAndNulls }: Variables, recorder: StepRecorder): void {
-    if (listsAndNulls === null) return;
-    for (const [at, placeholder] of this.#textValues) {
-      const kind = listsAndNulls.get(placeholder);
-      if (kind !== undefined) recorder.count(`${kind}AsText${at}`);
-    }
+  /** Counts the lists that are sent as text. Returns false if null would be sent as a word. */
+  #checkTextValues(variables: Variables, recorder: StepRecorder | null): boolean {
+    if (variables.refusesNull(this.#textValues.map(([, placeholder]) => placeholder))) return false;
+    for (const [at, placeholder] of this.#textValues)
+      if (variables.listsAndNulls!.has(placeholder)) recorder?.count(`listsAsText${at}`);
+    return true;
   }
 
   #render(variables: Variables | null, random: Random | null): HttpRequest | null {

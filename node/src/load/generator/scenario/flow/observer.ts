@@ -26,7 +26,7 @@ export type Decision =
   /** An effect that has no values to show. */
   | { readonly type: 'effect'; readonly words: string }
   /** The resources of a page have been loaded. */
-  | ({ readonly type: 'resources'; readonly requests: number } & Omit<ResourceQueue, 'next'>)
+  | ({ readonly type: 'resources'; readonly requests: number } & Omit<ResourceQueue, 'next' | 'isCut'>)
   | { readonly type: 'call'; readonly function: string; readonly as?: string }
   | { readonly type: 'if'; readonly source: string; readonly holds: boolean }
   | { readonly type: 'forEach'; readonly source: string; readonly rounds: number; readonly isCut: boolean }

@@ -7,7 +7,6 @@ import type { Sent, StepContext } from '../step-protocol.ts';
 import type { IterationState } from './iteration-state.ts';
 import type { Failure } from './observer.ts';
 import { MetricSink } from '../metrics/metric-sink.ts';
-import { planLimits } from '../../../plan/limits.ts';
 
 // Records the groups, the metrics and the failures of an iteration, and masks the texts that are recorded with them.
 
@@ -36,10 +35,8 @@ export function endGroup(
 }
 
 /** Counts a list that was longer than the `max` of its `forEach`. */
-export function countCutList({ scenario }: IterationState, row: number, max: number): void {
-  const recorder = scenario.recorder?.steps[row];
-  recorder?.count('cutLists');
-  if (max === planLimits.defaultElements) recorder?.count('cutListsByDefault');
+export function countCutList({ scenario }: IterationState, row: number): void {
+  scenario.recorder?.steps[row]?.count('cutLists');
 }
 
 /** Counts a failure for its step, and keeps the first reason of each category. `sent` is the latest request. */

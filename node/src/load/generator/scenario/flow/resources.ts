@@ -15,13 +15,12 @@ export function runResources(
   const ends: BranchEnd[] = [];
   let requests = 0;
   const join = (nowMs: number): void => {
-    const { cached, skippedHosts, isCut } = queue;
+    const { cached, skippedHosts } = queue;
     const measured = iteration.scenario.measured.steps[step.row]!;
     countExtra(measured, 'resourcePages');
     countExtra(measured, 'cachedResources', cached);
     countExtra(measured, 'skippedResources', skippedHosts.length);
-    if (isCut) iteration.scenario.recorder?.steps[step.row]!.count('cutPages');
-    iteration.host.observer?.decided({ type: 'resources', requests, cached, skippedHosts, isCut }, iteration.variables);
+    iteration.host.observer?.decided({ type: 'resources', requests, cached, skippedHosts }, iteration.variables);
     fork.join(combine(ends), nowMs);
   };
   const next = (previous: BranchEnd, nowMs: number): void => {

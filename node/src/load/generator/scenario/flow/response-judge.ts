@@ -1,6 +1,8 @@
 import { whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
 import { addByKey } from '../../../measure/field-types.ts';
 import type { ErrorCategory } from '../../../measure/measurements.ts';
+import { formatCount } from '../../../../lib/text/format-number.ts';
+import { resourceLimits } from '../../../plan/steps.ts';
 import type { Response } from '../../response.ts';
 import type { ArrivedResponse, TimedCheck } from '../reading/background-reader.ts';
 import { readResponse, type Checked } from '../reading/read-response.ts';
@@ -10,6 +12,8 @@ import type { ResourceQueue, StepContext } from '../step-protocol.ts';
 import type { CompiledStep, Condition } from './actions.ts';
 import type { FlowHost } from './iteration-state.ts';
 import { waitAfterResponse } from './retry.ts';
+
+const tooManyResources = `its page has more than ${formatCount(resourceLimits.perPage)} resources, or is too large to find them all; request a smaller page, or remove "resources"`;
 
 /** Applies the assertions, extractions and metrics of a step to the response of each attempt of one strand. */
 export class ResponseJudge {
@@ -99,9 +103,10 @@ export class ResponseJudge {
     try {
       if (failedAssertions !== null) checker.count(failedAssertions, view, this.#context, read !== null);
       if (problem !== null) return this.#breakOff(problem, byStatus);
+      if (findings.resources) this.resources = resources!.queue(findings.resources, this.#context, chain!);
+      if (this.resources?.isCut === true) return this.#breakOff(tooManyResources, byStatus);
       if (cache !== null && missing === 0 && failedAssertions?.length === 0)
         withWorkLimit(() => this.#context.state.remember(cache, view, chain, nowMs));
-      if (findings.resources) this.resources = resources!.queue(findings.resources, this.#context, chain!);
       return this.#conclude(findings, byStatus);
     } catch (error) {
       return this.#breakOff(whyEvaluationFailed(error), byStatus);

@@ -152,7 +152,7 @@ export class Strand extends BlockRunner implements EffectHost {
         if (list === null) return this.#failToEvaluate(action, nowMs);
         const elements = list.slice(0, action.max);
         const isCut = list.length > action.max;
-        if (isCut) countCutList(this.iteration, action.row, action.max);
+        if (isCut) countCutList(this.iteration, action.row);
         this.decided({ type: 'forEach', source: action.source, rounds: elements.length, isCut });
         if (action.parallel > 1 && elements.length > 1) {
           this.decided({ type: 'parallel', branches: Math.min(action.parallel, elements.length) });

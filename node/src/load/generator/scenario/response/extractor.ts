@@ -82,10 +82,7 @@ export function whyMissing(extraction: Extraction, view: ResponseView): string |
       const found = compileXPath(extraction.xpath)(view);
       return typeof found === 'string' ? `found ${found}` : null;
     }
-    if (extraction.type !== 'jsonPath') {
-      const limit = searchLimit(extraction, view);
-      return limit === null ? null : `found ${limit}`;
-    }
+    if (extraction.type !== 'jsonPath') return null;
     const found = compileJsonSearch(extraction.jsonPath)(view);
     return found === null && view.json === null ? `found ${notJson(view)}` : null;
   } catch (error) {
@@ -94,17 +91,26 @@ export function whyMissing(extraction: Extraction, view: ResponseView): string |
 }
 
 /** Names the limit that kept an extraction from searching the whole body, or returns null. */
-function searchLimit({ type }: Extraction, { isPageCut, response }: ResponseView): string | null {
-  if (type === 'css' && isPageCut)
-    return `nothing in the first ${formatCount(maxElements)} elements, which is all that a selector sees; use a regex`;
-  if (!bodyTypes.includes(type) || !response.isBodyCut) return null;
-  return `nothing in the first ${keptBodyBytes / 2 ** 20} MiB, which is all that extractions see`;
+function searchLimit({ type }: Extraction, view: ResponseView): string | null {
+  if (type === 'css' && view.isPageCut) return `${formatCount(maxElements)} elements; use a regex`;
+  // In a stream, a JSONPath reads only the latest event.
+  if (type === 'jsonPath' && view.response.jsonText !== undefined) return null;
+  return bodyTypes.includes(type) && view.isBodyCut ? `${keptBodyBytes / 2 ** 20} MiB; request less` : null;
 }
 
 function withDefault(extraction: Extraction, find: Find): Find {
-  if (extraction.default === undefined) return (view) => find(view) ?? searchLimit(extraction, view);
-  const fallback = compileValue(extraction.default);
-  return (view) => find(view) ?? fallback(view.variables);
+  const fallback = extraction.default === undefined ? null : compileValue(extraction.default);
+  const takesFirst = !('pick' in extraction) || extraction.pick === 'first';
+  return (view) => {
+    const found = find(view);
+    const isValue = found !== null && typeof found !== 'string';
+    // Only a first match is right whatever the rest of the response has.
+    const limit = isValue && takesFirst ? null : searchLimit(extraction, view);
+    if (limit !== null)
+      throw new LimitExceeded(`the extraction of \${${extraction.name}} sees only the first ${limit}`);
+    const isMissing = found === null || (isValue && found.isJson && found.text === 'null');
+    return isMissing && fallback !== null ? fallback(view.variables) : found;
+  };
 }
 
 function compileExtraction(extraction: Extraction): Find {

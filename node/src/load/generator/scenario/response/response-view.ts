@@ -50,6 +50,10 @@ export class ResponseView {
     return (this.#body ??= this.response.bodyText());
   }
 
+  get isBodyCut(): boolean {
+    return this.response.isBodyCut;
+  }
+
   /** The same text as valid UTF-8, which for most responses needs no conversion. */
   get utf8(): Buffer {
     return (this.#utf8 ??= this.response.utf8Body?.() ?? Buffer.from(this.body));

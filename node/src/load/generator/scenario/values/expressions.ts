@@ -5,6 +5,8 @@ import type { Binding, Subject } from '../../../syntax/expression/subject.ts';
 import { maxValueLength, plainValue } from '../../../syntax/expression/values.ts';
 import type { NameValue, Plan } from '../../../plan/plan.ts';
 import { templateExpressions } from '../../../plan/steps.ts';
+import { responseFieldsIn, tokensOf } from '../../../syntax/expression-text.ts';
+import { keptBodyBytes } from '../../response.ts';
 import { JsonDocument } from '../response/json-document.ts';
 import { JsonTemplate } from './json-template.ts';
 import type { Value, Variables } from './variables.ts';
@@ -44,11 +46,28 @@ export interface Condition {
 export function compileCondition(source: string, binding?: Binding): Condition {
   const program = compileProgram(source, binding);
   const { needsBody, neededHeaders } = program;
+  const readsBody = binding === 'response' && responseFieldsIn(source).includes('body');
+  const onlySearches = readsBody && onlySearchesBody(source);
+  const ofCutBody = (typed: unknown): boolean => {
+    if (onlySearches && typed === true) return true;
+    throw new ExpressionFailure(
+      `it depends on a body that is longer than the ${keptBodyBytes / 2 ** 20} MiB that it sees`,
+    );
+  };
   return {
     needsBody,
     neededHeaders,
-    test: (variables, subject) => variables.evaluate(source, program, asBoolean, subject),
+    test: (variables, subject) =>
+      variables.evaluate(source, program, readsBody && subject?.isBodyCut ? ofCutBody : asBoolean, subject),
   };
+}
+
+/** Returns whether a condition that holds for the beginning of a body is certain to hold for all of it. */
+function onlySearchesBody(source: string): boolean {
+  const texts = tokensOf(source).map(({ text }) => text);
+  const isSearch = (at: number): boolean => ['contains', 'startsWith'].includes(texts[at + 2] ?? '');
+  const mayNegate = texts.some((text) => ['!', '?', 'false'].includes(text));
+  return !mayNegate && texts.every((text, at) => text !== 'body' || isSearch(at));
 }
 
 function asBoolean(typed: unknown): boolean {
@@ -56,13 +75,24 @@ function asBoolean(typed: unknown): boolean {
   return typed;
 }
 
-/** Compiles the `in` of `forEach`. The compiled function returns the first `max` elements, or null if it fails. */
-export function compileList(source: string, max = Infinity): (variables: Variables) => readonly Value[] | null {
+/**
+ * Compiles the `in` of `forEach`. The compiled function returns null if it fails, or else up to one element more than
+ * `max`, which shows whether the list is cut.
+ */
+export function compileList(
+  source: string,
+  max = Infinity,
+  mayCut = true,
+): (variables: Variables) => readonly Value[] | null {
   const program = compileProgram(source);
   const asList = (list: unknown): readonly Value[] => {
     if (!Array.isArray(list)) throw new ExpressionFailure('its value is not a list');
+    if (list.length > max && !mayCut)
+      throw new ExpressionFailure(
+        `its list has more than ${max} elements; set "max" to the number that the loop may handle`,
+      );
     spend(50 * Math.min(list.length, max));
-    return list.slice(0, max).map(plainValue);
+    return list.slice(0, max + 1).map(plainValue);
   };
   return (variables) => {
     const reads = variables.secretReads;

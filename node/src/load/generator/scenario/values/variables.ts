@@ -6,6 +6,7 @@ import type { Subject } from '../../../syntax/expression/subject.ts';
 import { isList, plainValue, typedValue, type Value } from '../../../syntax/expression/values.ts';
 import { maskExpression } from '../../../secrets/mask-expression.ts';
 import type { SecretValues } from '../../../plan/secrets.ts';
+import { inExpression } from '../../../plan/steps.ts';
 import { isExpression, placeholdersOf, type Template } from '../../../syntax/template.ts';
 import { spellsBoolean } from '../../../syntax/values/spelling.ts';
 import { IterationRandom } from './random.ts';
@@ -117,6 +118,15 @@ export class Variables implements Scope {
     const names = [...new Set(placeholdersOf(template))].map((text) => `\${${shown(text)}}`);
     this.problem = `the value of ${names.join(' or ')} ${why}`;
     return null;
+  }
+
+  /** Returns whether one of these `${...}` was null since `listsAndNulls` was reset, and then sets `problem`. */
+  refusesNull(placeholders: readonly string[]): boolean {
+    const found = placeholders.find((text) => this.listsAndNulls?.get(text) === 'nulls');
+    if (found === undefined) return false;
+    const value = inExpression(shown(found));
+    this.problem = `\${${shown(found)}} is null; give its extraction a "default", skip the step with "if: ${value} != null", or write \${toJson(${value})} to send that word`;
+    return true;
   }
 
   /** `isJson` means that the value is a number, true, false, null, a list or an object of a JSON document. */
