@@ -76,13 +76,13 @@ thresholds:
     '--node',
     `http://${cluster.members[0]!.api}`,
   ]);
-  const { run, totals, thresholds, warnings } = JSON.parse(ended.stdout) as RunReport;
+  const { run, totals, thresholds } = JSON.parse(ended.stdout) as RunReport;
   expect(counted).toEqual({ sockets: 120, messages: 180 });
   expect(totals.only).toMatchObject({ requests: { requests: 120, failedRequests: 30 }, receives: { requests: 180 } });
   expect(thresholds).toMatchObject([
-    { passed: true, actual: 30 / 480, undiluted: { only: 'requests', actual: 0.25 } },
+    { passed: false, actual: 30 / 480, undiluted: { only: 'requests', actual: 0.25 } },
     { actual: 180 },
     { actual: expect.closeTo(120_000 / run.durationMs) as number },
   ]);
-  expect(warnings).toContainEqual(expect.stringContaining('25 % for requests alone'));
+  expect(ended.code).toBe(99);
 });

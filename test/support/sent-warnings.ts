@@ -2,8 +2,7 @@ import { expect } from 'vitest';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 
 /** Matches each warning about what a run really sent, and no warning about a plan. sent.test.ts checks the former. */
-export const sentWarning =
-  /used only \d+ of the|all rounds of a loop|had only \d+ of its|a redirect turned|cut off [\d,]+ (?:list|response|page)|sent the same request|never ran in/;
+export const sentWarning = /used only \d+ of the|all rounds of a loop|had only \d+ of its|never ran in/;
 
 /**
  * Expects no such warning, and no doubt about the responses, in a report or in the output of a command, whose lines may

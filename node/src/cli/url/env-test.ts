@@ -145,13 +145,20 @@ function readRequest(variables: Variables, given: readonly Option[]): readonly O
 
 function readLoad(variables: Variables, duration: Value): object {
   const models = modelsFor(duration);
-  const type = variables.choice('LOAD_MODEL_TYPE', Object.keys(models)) ?? 'Concurrent';
+  const chosen = variables.choice('LOAD_MODEL_TYPE', Object.keys(models));
+  const type = chosen ?? 'Concurrent';
   for (const [other, [, keys]] of Object.entries(models)) {
     for (const [name, fallback] of Object.values(keys)) {
       const isSet = variables.text(name) !== undefined;
       if (other === type && !isSet && fallback === undefined)
         variables.problems.push(`${name}: required when LOAD_MODEL_TYPE is ${type}`);
-      if (other !== type && isSet && name !== 'NUM_CONCURRENT_TASKS')
+      if (other === type || !isSet || name === 'NUM_CONCURRENT_TASKS') continue;
+      // Without a model, a rate that is meant as a limit would give a test that runs flat out.
+      if (chosen === undefined)
+        variables.problems.push(
+          `${name}: has no effect without LOAD_MODEL_TYPE; set that to ${other}, or to Concurrent for users without a rate`,
+        );
+      else
         variables.warnings.push(
           `${name} is ignored, because LOAD_MODEL_TYPE is ${type}; to use it, set LOAD_MODEL_TYPE=${other}`,
         );

@@ -25,6 +25,7 @@ import { choosesStep } from '../plan/step-classes.ts';
 import { withFindings } from '../result/findings.ts';
 import { withSent } from './build-sent.ts';
 import { stagesOf } from './stages/build-stages.ts';
+import { tooManyGaps } from '../figures/thresholds.ts';
 
 export type { ReportInput, ReportNode } from './report-input.ts';
 
@@ -88,8 +89,22 @@ export function buildReport(input: ReportInput): RunReport {
     timeline: timed.timeline,
     events: input.events,
   };
-  const measured = withSent(withSkipped(withFindings(report, 'measurement', findings), input), summary.whole, input);
+  const measured = withSent(
+    withSkipped(withFindings(withGaps(report), 'measurement', findings), input),
+    summary.whole,
+    input,
+  );
   return withWarnings(withGauges(withCourse(withResponses(measured, responses, input.settled), course)), input);
+}
+
+/** Fails the thresholds that passed although too many values of their metric are missing. */
+function withGaps(report: RunReport): RunReport {
+  if (report.thresholds === undefined || !rulesOf(report.run).failsByDefault) return report;
+  const thresholds = report.thresholds.map((each) => {
+    const missing = each.passed ? tooManyGaps(each.condition!, report) : null;
+    return missing === null ? each : { ...each, passed: false, missing };
+  });
+  return { ...report, thresholds };
 }
 
 function defaultsOf({ plan, regions, run }: ReportInput): Pick<RunReport, 'defaultThresholds'> {

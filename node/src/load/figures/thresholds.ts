@@ -172,8 +172,8 @@ export function flatteredThresholds({ thresholds = [] }: RunReport): string | nu
 }
 
 /** Returns whether a threshold passes only thanks to failed requests, or to steps or scenarios that dilute its figure. */
-export const isFlattered = ({ withoutFailed, undiluted }: ThresholdReport): boolean =>
-  withoutFailed !== undefined || undiluted !== undefined;
+export const isFlattered = ({ withoutFailed, undiluted, passed }: ThresholdReport): boolean =>
+  passed === true && (withoutFailed !== undefined || undiluted !== undefined);
 
 /** Returns, for example, "25 % for requests alone". Null unless the threshold would fail with `only`. */
 export function undilutedText({ undiluted, unit }: ThresholdReport): string | null {
@@ -182,21 +182,39 @@ export function undilutedText({ undiluted, unit }: ThresholdReport): string | nu
   return `${describeActual({ ...undiluted, unit, passed: false })} for ${part} alone`;
 }
 
-/** Lists what a threshold's metric could not record in the steps, the scenario or the region that it judges. */
-function gapsOf(
+/** Lists what a threshold's metric could and could not record in the steps, the scenario or the region that it judges. */
+function recordsOf(
   { metric, scenario, step, region, only }: ThresholdCondition,
   report: RunReport,
-): readonly NonNullable<MetricReport['notRecorded']>[] {
-  const gapsIn = (parts: readonly Pick<RunReport, 'metrics'>[]): ReturnType<typeof gapsOf> =>
-    parts.flatMap(({ metrics }) => metrics?.find(({ name }) => name === metric)?.notRecorded ?? []);
-  const all = gapsIn(region === undefined ? [report] : report.regions.filter((each) => each.region === region));
-  if (all.length === 0 || (scenario ?? step ?? only) === undefined) return all;
+): readonly (NonNullable<MetricReport['notRecorded']> & { readonly recorded: number })[] {
+  const recordsIn = (parts: readonly Pick<RunReport, 'metrics'>[]): ReturnType<typeof recordsOf> =>
+    parts
+      .flatMap(({ metrics }) => metrics?.find(({ name }) => name === metric) ?? [])
+      .map(({ count, notRecorded = { count: 0, reason: '' } }) => ({ ...notRecorded, recorded: count }));
+  const all = recordsIn(region === undefined ? [report] : report.regions.filter((each) => each.region === region));
+  if (all.every(({ count }) => count === 0) || (scenario ?? step ?? only) === undefined) return all;
   const scenarios = report.scenarios.filter(
     ({ name, measured }) => name === (scenario ?? name) && (only === undefined || measured !== false),
   );
-  return gapsIn(
+  return recordsIn(
     step === undefined ? scenarios : scenarios.flatMap(({ steps }) => steps.filter(({ name }) => name === step)),
   );
+}
+
+const gapsOf: typeof recordsOf = (condition, report) => recordsOf(condition, report).filter(({ count }) => count > 0);
+
+/** With more values missing than this share, the rest says too little about a threshold. */
+const maxNotRecorded = 0.01;
+
+/** Says how many values of a threshold's metric could not be recorded, if they are too many. Returns null otherwise. */
+export function tooManyGaps(condition: ThresholdCondition, report: RunReport): string | null {
+  const records = recordsOf(condition, report);
+  const [missing, all] = [
+    sumBy(records, ({ count }) => count),
+    sumBy(records, ({ count, recorded }) => count + recorded),
+  ];
+  if (missing <= maxNotRecorded * all) return null;
+  return `${formatCount(missing)} of ${formatCount(all)} could not be recorded (${gapsOf(condition, report)[0]!.reason}); to skip a value on purpose, record null`;
 }
 
 function whyNothing(condition: ThresholdCondition, report: RunReport): string {
@@ -210,8 +228,8 @@ function whyNothing(condition: ThresholdCondition, report: RunReport): string {
 
 /** Says how many thresholds lack values that could not be recorded, and why the first does. Null if none does. */
 export function partlyJudged(report: RunReport): Readonly<Record<'summary' | 'cause' | 'remedy', string>> | null {
-  const causes = (report.thresholds ?? []).flatMap(({ condition, actual }) => {
-    if (condition === undefined || actual === null) return [];
+  const causes = (report.thresholds ?? []).flatMap(({ condition, actual, missing }) => {
+    if (condition === undefined || actual === null || missing !== undefined) return [];
     const gaps = gapsOf(condition, report);
     const times = formatCounted(
       sumBy(gaps, ({ count }) => count),
@@ -237,7 +255,8 @@ export function caveatOf(threshold: ListedThreshold): string | null {
   if (missing !== undefined) return `because values are missing: ${missing}`;
   if (series !== undefined && passed === false) return `in ${series}`;
   if (atLeast && passed === false && actual !== null && actual <= limit) return 'because requests got no response';
-  if (withoutFailed === undefined) return undiluted ? `but diluted: ${undilutedText(threshold)!}` : null;
+  if (withoutFailed === undefined)
+    return undiluted ? `${passed ? 'but diluted:' : 'because it is'} ${undilutedText(threshold)!}` : null;
   const alone = describeActual({ unit, passed, actual: withoutFailed });
   return `only because failed requests are included: ${withoutFailed === null ? 'none succeeded' : `${alone} without them`}`;
 }

@@ -17,21 +17,19 @@ const edits: readonly ((text: string, random: Random) => string)[] = [
 const inPlaceholders = (text: string, random: Random, change: (name: string) => string): string =>
   text.replace(/\$\{([\w.]+)\}/g, (found, name: string) => (random.chance(0.3) ? change(name) : found));
 
-/** These codes remain, but 0.9.0 also gave them to plans that are now refused. */
-const partlyRefused: readonly string[] = ['too_few_unique_rows', 'list_sent_as_text'];
-
 /**
  * Removes what differs from 0.9.0 on purpose:
  * - An assertion no longer says which key had its path.
  * - A part of a list or a map needs no `dyn` around it in any field.
- * - The warnings about requests that are now sent rightly, fail, or are refused, are gone.
+ * - The warnings about requests that are now sent rightly, fail, or are refused, are gone. So is that about
+ *   rows that are certain to run out.
  */
 function withoutIntendedChanges(accepted: Accepted['plan']): Accepted['plan'] {
   const json = JSON.stringify(accepted)
     .replaceAll(',"hasKeyOfType":true', '')
     .replace(/\$\{dyn\(([\w.[\]]+)\)\}/g, '$${$1}');
   const { warnings: all = [], ...plan } = JSON.parse(json) as Accepted['plan'];
-  const warnings = all.filter(({ code }) => warningCodes.includes(code) && !partlyRefused.includes(code));
+  const warnings = all.filter(({ code }) => warningCodes.includes(code) && code !== 'too_few_unique_rows');
   return warnings.length === 0 ? plan : { ...plan, warnings };
 }
 

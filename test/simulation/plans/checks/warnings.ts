@@ -32,10 +32,6 @@ const ifSent =
 const claims: Readonly<Record<string, (evidence: Evidence) => boolean | null>> = {
   branch_never_taken: neverRan,
   list_always_empty: neverRan,
-  request_never_changed: ({ attempts, figures }) =>
-    new Set(textsOf(attempts)).size === 1 && attempts.length === figures['requests'],
-  null_sent_as_text: ({ attempts }) => textsOf(attempts).some((text) => /null|Basic/.test(text)),
-  list_sent_as_text: ifSent((text) => /","[^"]*(?:\\"[^"]*)*\[|Basic/.test(text)),
   missing_content_type: ifSent((text) => !text.includes('content-type')),
   template_in_body_file: ifSent((text) => text.includes('${')),
   header_never_sent: ({ run, name, detail }) =>
@@ -90,7 +86,6 @@ const claims: Readonly<Record<string, (evidence: Evidence) => boolean | null>> =
 
 /** The claim of each refusal. Its pattern finds the name and the detail that the subject of a warning would have. */
 const refusals: readonly (readonly [claim: string, message: RegExp])[] = [
-  ['list_sent_as_text', /: "(.*)" sends the list/],
   ['template_in_body_file', /: "(.*)" would send .* as it is/],
   ['header_never_sent', /: no step sends (\S+)/],
   ['login_cleared', /: "(.*)" logs in under "onStart"/],

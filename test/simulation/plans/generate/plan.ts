@@ -30,7 +30,7 @@ export function generatePlan(seed: number, excluded: readonly string[] = []): Pl
   if (dice.uses('silent')) config.timeout = '2s';
   if (dice.uses('cookies', 0.3)) config.cookies = 'perIteration';
   if (dice.uses('connections', 0.5)) config.connections = dice.pick(['perUser', 'perIteration', 'perRequest']);
-  if (dice.uses('headers')) config.customHeaders = { 'X-Team': values.reference() };
+  if (dice.uses('headers')) config.customHeaders = { 'X-Team': values.inText(values.reference()) };
   if (dice.uses('auth', 0.5)) config.auth = auth(dice, values);
   if (dice.has('redirects') && dice.apart('origins').chance(0.4)) config.credentialOrigins = true;
   if (dice.uses('numbers', 0.5)) plan.hasNumbersInVariables = true;
@@ -91,7 +91,7 @@ function addVariables(dice: Dice, plan: Plan): Variable[] {
 const auth = (dice: Dice, values: Values, owner = 'all'): Auth =>
   dice.chance(0.5)
     ? { type: 'bearer', token: owner + values.reference('word', 'boolean', 'decimal', 'digits') }
-    : { type: 'basic', user: owner + values.reference('word', 'boolean'), password: values.reference() };
+    : { type: 'basic', user: owner + values.reference('word', 'boolean'), password: values.inText(values.reference()) };
 
 const columnKinds: Record<string, Kind> = { on: 'boolean', n: 'whole', price: 'decimal', note: 'text', code: 'any' };
 

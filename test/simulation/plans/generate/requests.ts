@@ -17,16 +17,21 @@ export function behaviour(dice: Dice, maySetCookies: boolean): string[] {
 export function request(dice: Dice, values: Values, route: string): Request {
   // Simple requests make a plan quicker to check.
   if (dice.uses('simpleRequests', 0.9))
-    return { method: dice.pick(['GET', 'POST']), path: `/${route}`, queryParams: { q: values.reference() } };
+    return {
+      method: dice.pick(['GET', 'POST']),
+      path: `/${route}`,
+      queryParams: { q: values.inText(values.reference()) },
+    };
   const list = (): string => `\${${values.list()}}`;
+  const text = (): string => values.inText(values.template());
   const field = (): Fields[string] => {
-    if (dice.uses('each', 0.2)) return dice.chance(0.7) ? { each: list() } : [values.template(), 'b'];
-    return dice.chance(0.1) ? (constant(dice, dice.pick(['boolean', 'decimal', 'any'])) as Plain) : values.template();
+    if (dice.uses('each', 0.2)) return dice.chance(0.7) ? { each: list() } : [text(), 'b'];
+    return dice.chance(0.1) ? (constant(dice, dice.pick(['boolean', 'decimal', 'any'])) as Plain) : text();
   };
   const fields = (): Fields => Object.fromEntries(dice.several(1, 2, (at) => [`f${at}`, field()]));
   const part = (at: number) => {
     const file = { file: 'as ${it} is', filename: 'a.txt' };
-    const content = dice.pick([{ value: values.template() }, file, { ...file, contentType: 'text/csv' }]);
+    const content = dice.pick([{ value: text() }, file, { ...file, contentType: 'text/csv' }]);
     return { name: `p${at}`, ...(dice.uses('each', 0.3) ? { each: list() } : content) };
   };
   const body = dice.oneOf<Partial<Request>>(
@@ -53,7 +58,7 @@ export function request(dice: Dice, values: Values, route: string): Request {
     path: `/${route}${dice.pick(['', '', `/${safe}`, `/${encoded}`, `?q=${inQuery}`])}`,
     ...(dice.chance(0.4) && { queryParams: fields() }),
     ...(dice.uses('headers', 0.4) && {
-      headers: { [header]: header === 'x-team' && dice.chance(0.5) ? null : values.template() },
+      headers: { [header]: header === 'x-team' && dice.chance(0.5) ? null : text() },
     }),
   };
 }
@@ -106,7 +111,13 @@ export function extraction(
   if (dice.uses('filters', 0.4)) return many({ type: 'jsonPath', jsonPath: `$.items[?${filter}].id` }, 'whole');
   const fields = { token: 'word', count: 'whole', price: 'decimal', done: 'boolean', none: 'any' } as const;
   return dice.pick<Drawn>([
-    ...Object.entries(fields).map(([name, kind]) => ({ type: 'jsonPath' as const, jsonPath: `$.${name}`, kind })),
+    // Null takes the default. Without one, it would fail requests that must be sent.
+    ...Object.entries(fields).map(([name, kind]) => ({
+      type: 'jsonPath' as const,
+      jsonPath: `$.${name}`,
+      kind,
+      ...(name === 'none' && { default: 'none' }),
+    })),
     { type: 'header', header: 'X-Token', kind: 'word' },
     optional({ type: 'jsonPath', jsonPath: '$.extra' }, 'word'),
     many({ type: 'jsonPath', jsonPath: '$.items[*].id' }, 'whole'),

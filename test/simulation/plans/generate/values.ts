@@ -135,6 +135,13 @@ export class Values {
     return variable ? `\${${variable.name}}` : 'count';
   }
 
+  /** Makes a template fit for a URL, a header or a form, where a list would fail the step. */
+  inText(template: string): string {
+    const isList = (name: string): boolean =>
+      this.#variables.some((each) => each.name === name && each.kind === 'list');
+    return template.replace(/\$\{([^}]*)\}/g, (found, name: string) => (isList(name) ? `\${toJson(${name})}` : found));
+  }
+
   template(): string {
     const one = (): string => `\${${this.expression().name}}`;
     return this.#dice.oneOf(

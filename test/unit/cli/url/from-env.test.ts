@@ -96,6 +96,7 @@ it.each([
   [`${ramp} TEST_DURATION=soon`, 'TEST_DURATION'],
   ['NUM_CONCURRENT_TASKS=2.5', 'NUM_CONCURRENT_TASKS'],
   ['LOAD_MODEL_TYPE=Rps TARGET_RPS=many', 'TARGET_RPS'],
+  ['TARGET_RPS=2', 'TARGET_RPS'],
   ['RESOLVE_TARGET_ADDR=shop.example', 'RESOLVE_TARGET_ADDR'],
   ['POOL_IDLE_TIMEOUT_SECS=-1', 'POOL_IDLE_TIMEOUT_SECS'],
   [`${daily} PEAK_SUSTAIN_RATIO=0.9`, 'LOAD_MODEL_TYPE=DailyTraffic'],
@@ -107,7 +108,7 @@ it.each([
 
 it('a variable without effect gets a warning', async () => {
   const { warnings } = await planWith(
-    'SEND_JSON=true JSON_PAYLOAD={} TARGET_RPS=5 TCP_NODELAY=false REQUEST_TIMEOUT=1s',
+    'SEND_JSON=true JSON_PAYLOAD={} LOAD_MODEL_TYPE=Concurrent TARGET_RPS=5 TCP_NODELAY=false REQUEST_TIMEOUT=1s',
   );
   expect(warnings.map((text) => text.split(' ')[0])).toEqual([
     'JSON_PAYLOAD',

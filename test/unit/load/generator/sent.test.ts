@@ -139,12 +139,6 @@ it.each<[string, string | null, ...Parameters<typeof planWith>]>([
     `{ name: other, load: { model: rps, target: 1 }, steps: [${get('/')}] }`,
   ],
   [
-    'a value without effect',
-    'sent the same request 20 times, although it uses ${item.id}',
-    get('/${item.id > 99}'),
-    data(10),
-  ],
-  [
     'a branch that no row takes',
     '"ask" of "visit" never ran in 20 iterations, because its condition on ${item.id}',
     when('item.id > 99', post),

@@ -21,6 +21,7 @@ import { resultShape } from '../../../../node/src/load/result/schema/result-shap
 import { StandaloneResult } from '../../../../node/src/load/run/standalone-result.ts';
 import { keyFigures } from '../../../../node/src/report/content/summary.ts';
 import { metricLines } from '../../../../node/src/report/tables/metrics.ts';
+import { caveatOf } from '../../../../node/src/load/figures/thresholds.ts';
 
 const textOf = (rest: string, thresholds: readonly string[]): string => `version: '1.0'
 config: { baseUrl: 'https://127.0.0.1', duration: 4s }
@@ -60,9 +61,23 @@ const refusing = (...thresholds: readonly string[]): ReportInput =>
   ]);
 
 describe('messages', () => {
+  it.each(['', ', from: 1s, to: 3s'])('do not let a limit on failures pass%s', (window) => {
+    const report = buildReport(refusing(`failedRequests, expect: share < 10%${window}`));
+    expect(report.thresholds).toMatchObject([
+      { passed: false, actual: expect.closeTo(1 / 13) as number, undiluted: { only: 'requests', actual: 0.25 } },
+    ]);
+    expect([caveatOf(report.thresholds![0]!), report.warnings]).toEqual([
+      'because it is 25 % for requests alone',
+      undefined,
+    ]);
+  });
+
+  it('let it pass in a run of an earlier release, which keeps its outcome', () => {
+    const input = refusing('failedRequests, expect: share < 10%');
+    expect(exitCodeOf(buildReport({ ...input, run: { ...input.run, rules: 5 } }))).toBe(0);
+  });
+
   it.each([
-    ['failedRequests, expect: share < 10%', 1 / 13, 0.25],
-    ['failedRequests, expect: share < 10%, from: 1s, to: 3s', 1 / 13, 0.25],
     ['requests, outcome: succeeded, expect: share > 90%', 12 / 13, 0.75],
     ['requests, expect: count > 20', 52, 16],
     ['responseTime, expect: p50 < 100ms', 1, 200],
@@ -81,7 +96,7 @@ describe('messages', () => {
   });
 
   it('stay in the totals, but hide no refusals in a report, the live figures, the history or a capacity search', () => {
-    const input = refusing('failedRequests, expect: share < 10%');
+    const input = refusing('failedRequests, expect: share < 30%');
     const report = resultShape.parse(JSON.parse(JSON.stringify(buildReport(input))));
     const only = { requests: { requests: 16, failedRequests: 4 }, sends: { requests: 12 }, receives: { requests: 24 } };
     for (const { totals } of [report, ...report.regions]) expect(totals).toMatchObject({ requests: 52, only });

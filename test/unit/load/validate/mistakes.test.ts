@@ -55,7 +55,7 @@ const basic = (value: string): Parts => ({ top: `setup: [${posting(`headers: {Au
 /** Each row has a part of the message, a plan that is refused with it, and changes that each make the plan sound. */
 const mistakes: readonly (readonly [message: string, plan: Parts, ...remedies: Parts[]])[] = [
   [
-    'sends the list ${ids} as one text',
+    'would send the list ${ids} as one text',
     withIds("form: {id: '${ids}'}"),
     withIds("form: {id: {each: '${ids}'}}"),
     withIds(`form: {a: '\${toJson(ids)}', b: '\${ids.join(",")}', c: '{"ids": \${ids}}'}`),
@@ -71,7 +71,7 @@ const mistakes: readonly (readonly [message: string, plan: Parts, ...remedies: P
     },
   ],
   [
-    'sends the list ${tags}',
+    'would send the list ${tags}',
     { scenario: 'dataFile: {format: json, content: \'[{"tags": [1]}]\'}', steps: get('/${tags}') },
   ],
   [
@@ -293,7 +293,7 @@ const mistakes: readonly (readonly [message: string, plan: Parts, ...remedies: P
     { scenario: 'onStart: [{set: {tag: none}}]' },
   ],
   [
-    '"auth" sends the list',
+    '"auth" would send the list',
     { ...oauth('${ids}'), top: 'variables: {ids: [a]}' },
     { config: oauth('X').config!.replace("'X'", "{each: '${ids}'}") },
   ],

@@ -11,7 +11,7 @@ export function dilutedThresholds({ thresholds = [], scenarios }: RunReport): re
     scenarios.some(({ steps }) => steps.some(({ kind = '' }) => kinds.includes(kind)));
   const others = [...(has('send', 'receive') ? ['messages'] : []), ...(has('call') ? ['calls of code'] : [])];
   return thresholds
-    .filter(({ undiluted }) => undiluted !== undefined)
+    .filter(({ undiluted, passed }) => passed && undiluted !== undefined)
     .slice(0, maxWarnings)
     .map((threshold) => {
       const { only } = threshold.undiluted!;

@@ -4,14 +4,13 @@ import { dilutedThresholds } from './diluted-thresholds.ts';
 import { planLimits } from '../../plan/limits.ts';
 import { rowWarnings } from './row-warnings.ts';
 import { stepWarnings } from './step-warnings.ts';
-import { textWarnings } from './text-warnings.ts';
 import { distinctWarnings, identityOf, type Warning } from '../../plan/warning.ts';
 import { withFindings } from '../../result/findings.ts';
 
 /** Finds surprising figures in the report of a run that has ended. A warning quotes no value that was sent. */
 type WarningSource = (report: RunReport, input: ReportInput) => readonly Warning[];
 
-const sources: readonly WarningSource[] = [dilutedThresholds, rowWarnings, stepWarnings, textWarnings];
+const sources: readonly WarningSource[] = [dilutedThresholds, rowWarnings, stepWarnings];
 
 /**
  * Adds the warnings about the result and those about the plan. The former come first, because the summary shows only a

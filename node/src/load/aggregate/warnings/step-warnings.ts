@@ -1,12 +1,9 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
+import { formatCount } from '../../../lib/text/format-number.ts';
 import { distinctCount, sentCount, type SentValues } from '../../measure/sent.ts';
 import { childrenOf, columnVariables, iterationFlowOf, rowsIn } from '../../plan/flow.ts';
-import { resourceLimits, sentFields } from '../../plan/steps.ts';
-import { planLimits } from '../../plan/limits.ts';
-import type { FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
+import type { FlowNode, Plan, Scenario } from '../../plan/plan.ts';
 import { namesIn, tokensOf } from '../../syntax/expression-text.ts';
-import { variablesOf } from '../../syntax/template.ts';
 import type { RunReport, ScenarioReport } from '../../result/schema/report.ts';
 import { dataUsesOf } from '../build-sent.ts';
 import type { ReportInput } from '../report-input.ts';
@@ -14,7 +11,7 @@ import { summaryOf } from '../report-summary.ts';
 import { areTooFew } from './too-few.ts';
 import { type Subject, type Warning, warning, type WarningCode } from '../../plan/warning.ts';
 
-/** With fewer iterations or rows, it is no surprise that a branch was not taken or that a value did not change. */
+/** With fewer iterations or rows, it is no surprise that a branch was not taken. */
 const minIterations = 20;
 const minRows = 5;
 
@@ -46,10 +43,7 @@ export function stepWarnings({ scenarios }: RunReport, input: ReportInput): read
     return [
       ...gaps,
       ...report.steps.flatMap((_, row) => resourceWarnings(report, row)),
-      ...steps.flatMap(({ sent }, row) => lostParts(report, row, planned.steps[row]!, sent)),
-      ...(report.succeeded < minIterations
-        ? []
-        : [...equalRequests(scenario), ...skippedBlocks(scenario, iterationFlowOf(planned))]),
+      ...(report.succeeded < minIterations ? [] : skippedBlocks(scenario, iterationFlowOf(planned))),
     ];
   });
 }
@@ -74,68 +68,6 @@ function missedRemainders({ name }: ScenarioReport, sent: SentValues | null): re
         { divisor, seen },
       );
     });
-}
-
-/** Warns of what a redirect or a limit has taken away, unless the plan probably expects it. */
-function lostParts(
-  report: ScenarioReport,
-  row: number,
-  { extract }: Step,
-  sent: SentValues | null,
-): readonly Warning[] {
-  const [title, subject] = [titleOf(report, row), subjectOf(report, row)];
-  const lists = sentCount(sent, 'cutListsByDefault');
-  const bodies = sentCount(sent, 'cutBodies');
-  const pages = sentCount(sent, 'cutPages');
-  // The first match is right even if the page goes on, and an extraction without a match reports the limit itself.
-  const needsWholePage = extract.some(
-    (each) => each.type === 'css' && ((each.pick ?? 'first') !== 'first' || each.default !== undefined),
-  );
-  return [
-    lists > 0 &&
-      warning(
-        'list_cut_off',
-        subject,
-        `the forEach at ${title} cut off ${formatCounted(lists, 'list')} after ${planLimits.defaultElements} elements; raise "max"`,
-        { lists },
-      ),
-    bodies > 0 &&
-      warning(
-        'body_cut_off',
-        subject,
-        `the size limit cut off ${formatCounted(bodies, 'response')} of ${title}, so assertions and extractions saw only the beginning; request less, or check only the headers`,
-        { bodies },
-      ),
-    pages > 0 &&
-      needsWholePage &&
-      warning(
-        'page_cut_off',
-        subject,
-        `the limit of elements cut off ${formatCounted(pages, 'page')} of ${title}, so selectors saw only the beginning; use a regex`,
-        { pages },
-      ),
-  ].filter((each) => each !== false);
-}
-
-function equalRequests({ plan, planned, report, changing }: ObservedScenario): readonly Warning[] {
-  const columns = columnVariables(plan, planned.sets ?? []);
-  return report.steps.flatMap(({ requests, distinctRequests }, row) => {
-    // A step that only some iterations run may have been chosen by the very value that it sends.
-    if (requests < report.succeeded || distinctRequests?.count !== 1 || distinctRequests.isLowerBound) return [];
-    const variable = sentFields(planned.steps[row]!)
-      .flatMap(({ placeholders }) => placeholders)
-      // A column that is sent unchanged simply has one value, as a tenant may.
-      .filter((text) => !changing.has(text) && !needsLongerRun(text, report))
-      .flatMap((text) => variablesOf([{ variable: text }], columns))
-      .find((name) => changing.has(name));
-    if (variable === undefined) return [];
-    return warning(
-      'request_never_changed',
-      subjectOf(report, row),
-      `${titleOf(report, row)} sent the same request ${formatCount(requests)} times, although it uses \${${clip(variable)}}; check its values with "tutti try --verbose"`,
-      { requests },
-    );
-  });
 }
 
 /** Recognizes an expression such as `iteration / 100` in a run of 50 iterations. */
@@ -205,32 +137,9 @@ function mayBeEmptyByMistake({ plan, planned }: ObservedScenario, list: string):
 const alwaysSends = (node: FlowNode): boolean =>
   'step' in node || (node.type !== 'if' && node.type !== 'forEach' && childrenOf(node).some(alwaysSends));
 
-/** Warns of a row of resources that has fetched nothing, or only a part of its pages' resources. */
 function resourceWarnings(report: ScenarioReport, row: number): readonly Warning[] {
-  const { resources, requests, failed, cutOff } = report.steps[row]!;
-  if (resources === undefined) return [];
-  const [title, subject] = [titleOf(report, row), subjectOf(report, row)];
-  if (cutOff?.pages !== undefined)
-    return [
-      warning(
-        'resources_cut_off',
-        subject,
-        `${title} may lack resources of ${formatCounted(cutOff.pages, 'page')}, which exceeded ${formatCount(resourceLimits.perPage)} resources or a size limit; request a smaller page`,
-        { pages: cutOff.pages },
-      ),
-    ];
-  if (requests + failed + resources.cached > 0) return [];
-  return [
-    resources.skipped > 0
-      ? warning(
-          'resources_on_other_hosts',
-          subject,
-          `${title} fetched nothing, because all resources are on other hosts; "tutti try" names them, and "resources: { hosts: [...] }" allows them`,
-        )
-      : warning(
-          'no_resources',
-          subject,
-          `${title} fetched nothing, because no response was an HTML page with images, scripts or styles; check it with "tutti try --verbose"`,
-        ),
-  ];
+  const { resources, requests, failed } = report.steps[row]!;
+  if (!resources?.skipped || requests + failed + resources.cached > 0) return [];
+  const text = `${titleOf(report, row)} fetched nothing, because all resources are on other hosts; "tutti try" names them, and "resources: { hosts: [...] }" allows them`;
+  return [warning('resources_on_other_hosts', subjectOf(report, row), text)];
 }

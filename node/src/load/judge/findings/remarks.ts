@@ -26,7 +26,7 @@ const reservation = (clause: string, ...details: readonly string[]): readonly No
 
 /** The list of thresholds says which would fail with `only`. */
 function dilution({ thresholds = [] }: RunReport): readonly Note[] {
-  const count = thresholds.filter(({ undiluted }) => undiluted !== undefined).length;
+  const count = thresholds.filter(({ undiluted, passed }) => passed && undiluted !== undefined).length;
   if (count === 0) return [];
   return reservation(`${formatCounted(count, 'threshold')} would fail without the steps that dilute the result`);
 }

@@ -74,9 +74,14 @@ export function judgeThresholds(
       const isJudged = settled ? !isExcused : actual !== null && isKnown && !isUndecided(threshold, sample, lengthMs);
       const result = judged(part, actual, isJudged ? passes(threshold, sample, actual) : null);
       if (result.report.passed !== true) return result;
-      if (actual === null && run.run !== undefined && rulesOf(run.run).failsByDefault)
+      const failsByDefault = run.run !== undefined && rulesOf(run.run).failsByDefault;
+      if (actual === null && failsByDefault)
         return { ...result, report: { ...result.report, passed: null, isExempt: true as const } };
-      return { ...result, report: { ...result.report, ...undilutedOf(part, plan, run) } };
+      const { undiluted } = undilutedOf(part, plan, run);
+      if (undiluted === undefined) return result;
+      // A limit on failures replaces the default, so it must hold for each class of step, as the default does.
+      const passed = !(failsByDefault && threshold.metric === 'failedRequests' && isUpperLimit(threshold));
+      return { ...result, report: { ...result.report, passed, undiluted } };
     });
     return index === stoppedBy ? withStop(written, parts) : parts;
   });

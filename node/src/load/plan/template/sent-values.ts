@@ -34,10 +34,7 @@ export const textValuesOf = (fields: readonly Omit<Field, 'name'>[]): readonly s
     .filter((template) => !isWrittenAsJson(template))
     .flatMap(placeholdersOf);
 
-/**
- * Lists the `${...}` that a step sends as plain text: in its path, query, headers or form. Measurements refer to them by
- * their positions, so the order is part of the log format.
- */
+/** Lists the `${...}` that a step sends as plain text: in its path, query, headers or form. */
 export function textValuesAt(step: Step, generalHeaders: Plan['headers'] = []): readonly string[] {
   if (requestOf(step) === null) return [];
   const sent = sentFields(step).filter(({ syntax }) => syntax === 'template');
@@ -61,4 +58,4 @@ export const inExpression = (name: string): string => (/^\w+-[\w-]*$/.test(name)
 
 /** Describes a list that is sent as one text. Both the plan and the run can show this mistake. */
 export const listAsText = (sender: string, list: string): string =>
-  `"${sender}" sends the list \${${list}} as one text in JSON; to repeat a name in a query or a form, write { each: '\${${list}}' }; otherwise write \${${inExpression(list)}.join(",")}, or \${toJson(${inExpression(list)})} if you mean JSON`;
+  `${sender} would send the list \${${list}} as one text in JSON; to repeat a name in a query or a form, write { each: '\${${list}}' }; otherwise write \${${inExpression(list)}.join(",")}, or \${toJson(${inExpression(list)})} if you mean JSON`;

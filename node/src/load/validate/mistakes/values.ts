@@ -43,7 +43,7 @@ function listsAsText(plan: Plan, { sequence }: SequenceUses, types: ValueTypes):
   return senders.flatMap(([place, sender, names]) =>
     names
       .filter((name) => types.get(name) === 'list')
-      .map((name) => ({ ...place, fragment: `\${${name}}`, message: listAsText(sender, shown(name)) })),
+      .map((name) => ({ ...place, fragment: `\${${name}}`, message: listAsText(`"${sender}"`, shown(name)) })),
   );
 }
 

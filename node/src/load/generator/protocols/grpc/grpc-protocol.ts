@@ -76,7 +76,7 @@ class GrpcProtocol extends ConversationProtocol {
     let last: { readonly rendered: HttpRequest; readonly request: HttpRequest | string } | null = null;
     return (context, nowMs) => {
       if (context.retries === 0) {
-        const rendered = template.render(context.variables, context.random, context.recorder);
+        const rendered = template.render(context.variables, context.random);
         if (rendered === null) return context.end('template_error', context.variables.problem, nowMs);
         if (last?.rendered !== rendered) last = { rendered, request: toCall(rendered) };
         if (typeof last.request === 'string') return context.end('template_error', last.request, nowMs);

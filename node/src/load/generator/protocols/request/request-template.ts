@@ -11,7 +11,6 @@ import {
   type HeaderTemplate,
   generalHeaders,
 } from '../../../plan/steps.ts';
-import type { StepRecorder } from '../../scenario/sent/step-recorder.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import type { Random } from '../../scenario/values/random.ts';
 import { compileBody, type RequestBody } from './request-body.ts';
@@ -43,8 +42,8 @@ export class RequestTemplate {
   readonly #body: RequestBody | null;
   readonly #parseOptions: ParseOptions;
   readonly #parseOptionsOfHead: ParseOptions;
-  /** The `${...}` that are sent as text, each with the position by which measurements refer to it. */
-  readonly #textValues: readonly (readonly [number, string])[];
+  /** The `${...}` that are sent as text. */
+  readonly #textValues: readonly string[];
   readonly #fixed: HttpRequest | null;
 
   /** The step must be one that sends a request. `body` replaces its own body. */
@@ -68,33 +67,23 @@ export class RequestTemplate {
       ({ name }) => sentNames.has(name) && credentialHeader.test(name.toLowerCase()),
     );
     this.#namesOrigin = this.#credentials.length > 0 && namesOrigin(plan, request.path);
-    const numbered = textValuesAt(step, plan.headers);
-    this.#textValues = textValuesAt(step, sentHeaders).map((each) => [numbered.indexOf(each), each]);
+    this.#textValues = textValuesAt(step, sentHeaders);
     const isFixed = this.#target.isFixed && this.#body?.isFixed !== false && this.#headers.every(isRendered);
     this.#fixed = isFixed && !hasVariableMethod(request) ? this.#render(null, null) : null;
   }
 
   /** Like `render`, but a retry gets the request of the first attempt, so that the target can recognize it. */
   forAttempt(context: StepContext): HttpRequest | null {
-    if (context.retries === 0) context.built = this.render(context.variables, context.random, context.recorder);
+    if (context.retries === 0) context.built = this.render(context.variables, context.random);
     return context.built as HttpRequest | null;
   }
 
   /** Returns null if a value is missing or not allowed in its place, or exceeds a limit. `variables.problem` says why. */
-  render(variables: Variables, random: Random, recorder: StepRecorder | null = null): HttpRequest | null {
+  render(variables: Variables, random: Random): HttpRequest | null {
     if (this.#fixed !== null) return this.#fixed;
     variables.listsAndNulls = null;
     const request = variables.bounded(() => this.#render(variables, random));
-    if (request !== null && recorder !== null) this.#countListsAndNulls(variables, recorder);
-    return request;
-  }
-
-  #countListsAndNulls({ listsAndNulls }: Variables, recorder: StepRecorder): void {
-    if (listsAndNulls === null) return;
-    for (const [at, placeholder] of this.#textValues) {
-      const kind = listsAndNulls.get(placeholder);
-      if (kind !== undefined) recorder.count(`${kind}AsText${at}`);
-    }
+    return request === null || variables.refusesAsText(this.#textValues) ? null : request;
   }
 
   #render(variables: Variables | null, random: Random | null): HttpRequest | null {

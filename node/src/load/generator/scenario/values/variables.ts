@@ -6,9 +6,11 @@ import type { Subject } from '../../../syntax/expression/subject.ts';
 import { isList, plainValue, typedValue, type Value } from '../../../syntax/expression/values.ts';
 import { maskExpression } from '../../../secrets/mask-expression.ts';
 import type { SecretValues } from '../../../plan/secrets.ts';
+import { inExpression } from '../../../plan/steps.ts';
 import { isExpression, placeholdersOf, type Template } from '../../../syntax/template.ts';
 import { spellsBoolean } from '../../../syntax/values/spelling.ts';
 import { IterationRandom } from './random.ts';
+import { listAsText } from '../../../plan/template/sent-values.ts';
 
 export type { Value };
 
@@ -117,6 +119,19 @@ export class Variables implements Scope {
     const names = [...new Set(placeholdersOf(template))].map((text) => `\${${shown(text)}}`);
     this.problem = `the value of ${names.join(' or ')} ${why}`;
     return null;
+  }
+
+  /** Returns whether one of these `${...}` was a list or null since `listsAndNulls` was reset, and then sets `problem`. */
+  refusesAsText(placeholders: readonly string[]): boolean {
+    const { listsAndNulls } = this;
+    const found = listsAndNulls === null ? undefined : placeholders.find((text) => listsAndNulls.has(text));
+    if (found === undefined) return false;
+    const value = inExpression(shown(found));
+    this.problem =
+      listsAndNulls!.get(found) === 'lists'
+        ? listAsText('the step', shown(found))
+        : `\${${shown(found)}} is null; give its extraction a "default", skip the step with "if: ${value} != null", or write \${toJson(${value})} to send that word`;
+    return true;
   }
 
   /** `isJson` means that the value is a number, true, false, null, a list or an object of a JSON document. */
