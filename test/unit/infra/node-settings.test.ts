@@ -194,7 +194,12 @@ it.each<[string, string, string, RegExp]>([
     /^refused: the host in config.baseUrl is a local address, so each node would connect to itself$/,
   ],
   [`${local}, proxy: 'http://proxy.example:3128'`, get('/'), '', /^$/],
-  [`${local}, ${oauth('/token')}`, get('https://shop.example/a'), '', /^refused: the host in config.baseUrl/],
+  [
+    `${local}, ${oauth('/token')}, credentialOrigins: ['https://shop.example']`,
+    get('https://shop.example/a'),
+    '',
+    /^refused: the host in config.baseUrl/,
+  ],
   [oauth('http://localhost:8081/token'), get('/'), '', /^refused: the host in auth.tokenUrl/],
   ['proxy: http://127.0.0.1:3128', get('/'), '', /^refused: the host in config.proxy/],
   ['resolveTargetAddr: shop.example:10.0.0.7:443', get('/'), '', /^warned: the host in config.resolveTargetAddr/],

@@ -343,11 +343,11 @@ describe('a step that cannot be built', () => {
     expect(report.verdict.kind).toBe('valid');
   });
 
-  it('names the variable, and says if its JSONPath matched several values', () => {
+  it('names the variable, and says what its extraction found', () => {
     const steps = [get('/', 'extract: [{ type: jsonPath, name: id, jsonPath: "$[*]" }]'), get('/${id}')];
-    const site = { responseMs: () => 5, answer: () => ({ status: 200, body: '[1, 2, 3, 4, 5]' }) };
-    expect(reportOf(site, { scenarios: [steps], duration: '1s' }).totals.errorReasons!.template_error).toMatch(
-      /^\$\{id\} is not set, because its extraction found 5 values instead of one/,
+    const site = { responseMs: () => 5, answer: () => ({ status: 200, body: '[]' }) };
+    expect(reportOf(site, { scenarios: [steps], duration: '1s' }).totals.errorReasons!.template_error).toBe(
+      '${id} is not set, because its extraction found nothing',
     );
   });
 

@@ -14,7 +14,7 @@ import { planOf } from '../plan/a-plan.ts';
 
 const rate = (perSecond: number): string => `model: rps, target: ${perSecond}`;
 const users = (count: number): string => `model: concurrent, users: ${count}`;
-const selector = 'extract: [{ type: css, name: link, css: a.next }]';
+const selector = 'extract: [{ type: css, name: link, css: a.next, keep: true }]';
 
 const planWith = (load: string, ...steps: string[]): Plan =>
   planOf(`config: { baseUrl: 'http://shop.example', duration: 10s }
@@ -93,7 +93,7 @@ describe('the warm-up of readers', () => {
   });
 
   it('reads messages and streams only on the main thread', async () => {
-    const search = 'extract: [{ type: regex, name: id, regex: "id=(.)" }]';
+    const search = 'extract: [{ type: regex, name: id, regex: "id=(.)", keep: true }]';
     const plan = planOf(`config: { baseUrl: 'http://shop.example', duration: 10s }
 load: { ${rate(11)} }
 scenarios:

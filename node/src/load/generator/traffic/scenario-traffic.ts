@@ -115,7 +115,7 @@ function render(scenario: Scenario, compiled: readonly SampleStep[], variables: 
     if (node.type === 'set') variables.apply(node.values, runsOnce);
     else if (node.type === 'forEach') {
       const { guesses } = variables;
-      const list = variables.attempt(compileList(node.in, node.max));
+      const list = variables.attempt(compileList(node.in, node.max))?.slice(0, node.max);
       if (variables.guesses === guesses) rounds.set(node, list!.length);
       variables.assign(node.as, list?.[positionFor(variables.iteration, list.length)] ?? variables.standIn());
     } else for (const name of resultsOf(actionAt(scenario, node))) variables.assign(name, variables.standIn());

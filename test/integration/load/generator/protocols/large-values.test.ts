@@ -38,7 +38,8 @@ function slowDown(): void {
 
 it('an evaluation that throws fails only its step, and the next step has a budget of its own', async () => {
   const url = await serve(`[${'[0],'.repeat(3_000)}[0]]`);
-  const all = (path: string): string => `extract: [{ type: jsonPath, name: x, pick: first, jsonPath: '${path}' }]`;
+  const all = (path: string): string =>
+    `extract: [{ type: jsonPath, name: x, pick: first, keep: true, jsonPath: '${path}' }]`;
   const plan = planWith(url, `${get(`onFailure: continue, ${all('$[?$..a]')}`)}\n${get(all('$..[0]'))}`);
   slowDown();
   const { steps, failure } = await iterate(plan);

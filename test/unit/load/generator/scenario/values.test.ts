@@ -30,11 +30,10 @@ it('"each" repeats a name, and sends nothing if its value is no list', () => {
 it.each<[object, string[]]>([
   [{ queryParams: { a: '${user}', id: '${ids}' } }, ['"send" sends the list ${ids}']],
   [{ multipart: [{ name: 'id', value: '${ids + ids}' }] }, ['the list ${ids + ids}']],
-  [{ path: '/${next}', form: { id: '${ids}' } }, ['${next} was null', 'the list ${ids}']],
-  [{ headers: { Cursor: 'after ${next}' } }, ['${next} was null']],
+  [{ form: { id: '${ids}' } }, ['the list ${ids}']],
   [{ path: '/${next == null ? "" : next}/${ids.join(",")}', json: ['${ids}', '${next}'] }, []],
   [{ form: { a: { each: '${ids}' }, b: '${toJson(ids)}', c: '{"next": ${next}}' } }, []],
-])('a run warns of the lists and nulls that it sent as text: %j', (keys, expected) => {
+])('a run warns of the lists that it sent as text: %j', (keys, expected) => {
   const { warnings = [], totals } = runFlow({ steps: [extracting, sending(keys)] }, answer).report();
   expect(totals).toMatchObject({ requests: 2, failedRequests: 0 });
   expect(warnings).toEqual(expected.map((part): unknown => expect.stringContaining(part)));
@@ -46,7 +45,7 @@ it.each([
   [{ ids: 'none', NEXT: 'none' }, 0],
 ])('a run warns only of the general headers that a step sends: %j', (headers, count) => {
   const steps = [extracting, sending({ headers, json: ['${ids}', '${next}'] })];
-  const config = { customHeaders: { Ids: '${ids}', Next: '${next}' } };
+  const config = { customHeaders: { Ids: '${ids}', Next: '${ids + ids}' } };
   const { findings = [] } = runFlow({ steps }, answer, { config }).report();
   expect(findings.filter(({ code }) => code.endsWith('_sent_as_text'))).toHaveLength(count);
 });

@@ -82,7 +82,7 @@ describe('a response that is longer than a limit', () => {
       runFlow({ steps: [step] }, (path) =>
         path === '/' ? { headers: ['Content-Type: text/html'], body: images(count) } : { ms: 1 },
       );
-    expect(run(1_000).steps.failed).toBe(0);
+    expect(run(1_000).paths).toHaveLength(1_001);
     expect(run(1_001).steps.errorReasons.get('assertion_failed')).toContain('1,000 resources');
   });
 });

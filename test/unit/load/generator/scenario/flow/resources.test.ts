@@ -51,10 +51,6 @@ it.each([
   expect(scenarios[0]!.steps[1]).toMatchObject({ requests, failed: 1, errorReasons });
 });
 
-it('stops at the limit for one page', () => {
-  expect(runFlow({ steps: [page()] }, site(images(1_005), { ms: 1 })).paths).toHaveLength(1_001);
-});
-
 describe('the cache', () => {
   const steps = [page({ thinkTime: '1s' })];
   const fetches = (scenario: object, options: object, seconds = 60): number =>
