@@ -41,7 +41,7 @@ async function run(sandbox: Sandbox, plan: object): Promise<RunReport> {
 }
 
 describe("two roles in Django's admin work with their own accounts", { timeout: buildTimeoutMs }, () => {
-  const csrf = { type: 'css', name: 'csrf', css: 'input[name=csrfmiddlewaretoken]', attribute: 'value' };
+  const csrf = { type: 'css', name: 'csrf', css: 'input[name=csrfmiddlewaretoken]', attribute: 'value', keep: true };
   const submit = (path: string, form: object): object => post(path, { ...form, csrfmiddlewaretoken: '${csrf}' }, csrf);
   const logIn = (username: string): readonly object[] => [
     get('/admin/login/', csrf),
@@ -115,8 +115,8 @@ it('a provider that rotates refresh tokens refuses no renewal', { timeout: build
     sandbox.serve('provider', [process.execPath, sandbox.path('site/refresh.mjs'), String(sandbox.port)]);
     await sandbox.untilServing('/counts');
   });
-  const field = (name: string): object => ({ type: 'jsonPath', name, jsonPath: `$.${name}` });
-  const form = { type: 'regex', name: 'form', regex: '/interaction/([\\w-]+)"' };
+  const field = (name: string): object => ({ type: 'jsonPath', name, jsonPath: `$.${name}`, keep: false });
+  const form = { type: 'regex', name: 'form', regex: '/interaction/([\\w-]+)"', keep: false };
   const callback = `${provider.url}/callback`;
   const scenario = {
     auth: { type: 'basic', user: 'app', password: 'only-for-tests' },

@@ -12,7 +12,6 @@ import { closeAll, listen } from '../integration/load/generator/a-client.ts';
 import { selfSigned } from '../integration/load/generator/self-signed.ts';
 import { byDepth } from '../support/depth.ts';
 import { buildTimeoutMs } from '../support/go-build.ts';
-import { sentWarning } from '../support/sent-warnings.ts';
 import { expectCompleted } from './support/completed-run.ts';
 import { clusterForTest } from './support/for-test.ts';
 import { bucketStore, consulStore, recordsIn } from './support/plan-stores.ts';
@@ -43,7 +42,7 @@ async function openSite(): Promise<{ url: string; to: (path: string) => readonly
           'server-timing',
           Array.from({ length: 60 }, (_, at) => `t${at};dur=1`),
         );
-      if (path === '/orders') response.writeHead(301, { location: '/orders/' });
+      if (path === '/orders') response.writeHead(303, { location: '/orders/' });
       if (path === '/after-feed') await feedWasRead.promise;
       setTimeout(() => response.end(bodies[path]?.()), 20);
     });
@@ -121,9 +120,7 @@ scenarios:
       part: { cutOff: { lists: site.to('/part').length } },
     });
     for (const { warnings = [] } of [report, ended])
-      expect(warnings.join('\n')).toMatch(
-        /2 of the 8 rows of the set "coupon"[^]*"orders".* GET[^]*"admin".* never ran/,
-      );
+      expect(warnings.join('\n')).toMatch(/2 of the 8 rows of the set "coupon"[^]*"admin".* never ran/);
   },
 );
 
@@ -145,6 +142,7 @@ it(
       `version: '1.0'
 config: { baseUrl: '${site.url}', skipTlsVerify: true, timeout: 2m }
 code: code.ts
+thresholds: [{ metric: failedRequests, expect: count <= 1 }]
 data: { item: { rows: [{ id: p-1 }, { id: p-2 }, { id: p-1 }] } }
 scenarios:
   - name: kinds
@@ -162,10 +160,10 @@ scenarios:
     load: { model: concurrent, users: 1, iterations: 1 }
     steps:
       - { name: list, request: { method: GET, path: /list }, extract: [{ type: jsonPath, name: ids, jsonPath: '$[*].id', pick: all }] }
-      - forEach: { in: ids, as: id, parallel: 10 }
+      - forEach: { in: ids, as: id, max: 100, parallel: 10 }
         steps: [{ name: element, request: { method: GET, path: '/element?id=\${id}' } }]
       - { name: large, request: { method: GET, path: /large }, assertions: [{ type: bodyContains, text: x }] }
-      - { name: page, request: { method: GET, path: /page }, extract: [{ type: css, name: last, css: p, pick: last }] }
+      - { name: page, request: { method: GET, path: /page }, onFailure: continue, extract: [{ type: css, name: last, css: p, pick: last }] }
       - { name: feed, websocket: { path: /feed }, steps: [{ name: meanwhile, request: { method: GET, path: /after-feed } }, { receive: {} }] }
 `,
     );
@@ -184,8 +182,8 @@ scenarios:
       undefined,
     ]);
     expect(site.to('/element')).toHaveLength(100);
-    expect(report.warnings!.filter((each) => sentWarning.test(each)).join('\n')).toMatch(
-      /^.*"element".*\n.*"large".*\n.*"page".*$/,
-    );
+    expect(report.scenarios[1]!.steps.filter(({ failed }) => failed > 0)).toMatchObject([
+      { name: 'page', errorReasons: { assertion_failed: expect.stringContaining('40,000 elements') as string } },
+    ]);
   },
 );

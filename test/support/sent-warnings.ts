@@ -3,7 +3,7 @@ import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 
 /** Matches each warning about what a run really sent, and no warning about a plan. sent.test.ts checks the former. */
 export const sentWarning =
-  /used only \d+ of the|all rounds of a loop|had only \d+ of its|a redirect turned|cut off [\d,]+ (?:list|response|page)|sent the same request|never ran in/;
+  /used only \d+ of the|all rounds of a loop|had only \d+ of its|sent the same request|never ran in/;
 
 /**
  * Expects no such warning, and no doubt about the responses, in a report or in the output of a command, whose lines may

@@ -13,7 +13,7 @@ const answer = (): { body: string } => ({
   body: '{"ids": [4, 5], "next": null, "all": [{"on": true, "name": "true"}]}',
 });
 const extracting = get('/', {
-  extract: ['ids', 'next'].map((name) => ({ type: 'jsonPath', name, jsonPath: `$.${name}` })),
+  extract: ['ids', 'next', 'all'].map((name) => ({ type: 'jsonPath', name, jsonPath: `$.${name}` })),
 });
 const sending = (keys: object): object => ({ name: 'send', request: { method: 'POST', path: '/', ...keys } });
 
@@ -45,7 +45,7 @@ it.each([
   [{ ids: 'none', NEXT: 'none' }, 0],
 ])('a run warns only of the general headers that a step sends: %j', (headers, count) => {
   const steps = [extracting, sending({ headers, json: ['${ids}', '${next}'] })];
-  const config = { customHeaders: { Ids: '${ids}', Next: '${ids + ids}' } };
+  const config = { customHeaders: { Ids: '${ids}', Next: '${all}' } };
   const { findings = [] } = runFlow({ steps }, answer, { config }).report();
   expect(findings.filter(({ code }) => code.endsWith('_sent_as_text'))).toHaveLength(count);
 });
