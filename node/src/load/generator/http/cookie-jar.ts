@@ -55,7 +55,7 @@ export class CookieJar {
 
   /** Returns all cookies in base64, so that a mask can hide the text without hiding their hosts and paths elsewhere. */
   toText(): string {
-    return Buffer.from(JSON.stringify(this.#store.serializeSync()!.cookies)).toString('base64');
+    return Buffer.from(JSON.stringify(this.#store.serializeSync().cookies)).toString('base64');
   }
 
   /** Takes the cookies of a response. Returns how many it refused, plus those that it has evicted since the last call. */

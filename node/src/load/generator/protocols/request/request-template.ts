@@ -77,15 +77,16 @@ export class RequestTemplate {
     if (this.#fixed !== null) return this.#fixed;
     variables.listsAndNulls = null;
     const request = variables.bounded(() => this.#render(variables, random));
-    if (request === null || variables.listsAndNulls === null) return request;
-    return this.#checkTextValues(variables, recorder) ? request : null;
+    return request !== null && this.#checkTextValues(variables, recorder) ? request : null;
   }
 
   /** Counts the lists that are sent as text. Returns false if null would be sent as a word. */
   #checkTextValues(variables: Variables, recorder: StepRecorder | null): boolean {
+    const { listsAndNulls } = variables;
+    if (listsAndNulls === null) return true;
     if (variables.refusesNull(this.#textValues.map(([, placeholder]) => placeholder))) return false;
     for (const [at, placeholder] of this.#textValues)
-      if (variables.listsAndNulls!.has(placeholder)) recorder?.count(`listsAsText${at}`);
+      if (listsAndNulls.has(placeholder)) recorder?.count(`listsAsText${at}`);
     return true;
   }
 
