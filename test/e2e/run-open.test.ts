@@ -69,12 +69,12 @@ scenarios: [{ name: two, steps: [{ request: { method: GET, path: /a } }, { reque
     expect((await post('/config', plan(), 'application/yaml')).status).toBe(409);
   });
 
-  it('gives the plan only to a page that has the token, and warns of a plan that cannot work', async () => {
+  it('gives the plan only to a page that has the token, and refuses a plan that cannot work', async () => {
     expect((await fetch(`${origin}/plan/text`)).status).toBe(401);
     const own = await fetch(`${origin}/plan/text`, { headers: { authorization: `Bearer ${token}` } });
     expect(await own.json()).toMatchObject({ plan: expect.stringContaining(targetUrl) as string });
     const checked = await post('/validate', plan().replace('path: /a', 'path: /$iteration'), 'application/yaml');
-    expect(await checked.json()).toEqual({ status: 'valid', warnings: [expect.stringContaining('$iteration')] });
+    expect([checked.status, await checked.text()]).toEqual([400, expect.stringContaining('$iteration')]);
   });
 
   it('changes the load and stops the run, and accounts for every iteration', async () => {

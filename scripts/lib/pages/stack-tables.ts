@@ -101,7 +101,7 @@ const stateMeanings: Readonly<Record<StatusRecord['state'], string>> = {
   refused: 'It will not run, and the message says why.',
   superseded: 'It was replaced, deleted or stopped before it started.',
   applied: 'It changed the load of `run`.',
-  started: 'It started `run`. `warnings` lists up to five likely mistakes.',
+  started: 'It started `run`. `warnings` lists up to five warnings.',
   ended:
     '`run` has ended with [`exitCode`](errors.md) and `verdict`. `warnings` has its first five warnings, and `reports` lists its reports, which exist by now.',
   interrupted: 'A node [lost its leader](#when-the-majority-is-lost), and saved an incomplete result in `reports`.',

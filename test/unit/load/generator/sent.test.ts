@@ -5,7 +5,6 @@ import { createStep } from '../../../../node/src/load/measure/merge.ts';
 import { distinctCount, sentCount, sentValues, type SentValues } from '../../../../node/src/load/measure/sent.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
-import { withWarnings } from '../../../../node/src/load/validate/warnings/plan-warnings.ts';
 import { renderCsv } from '../../../../node/src/report/csv.ts';
 import { dataTable, sentTable } from '../../../../node/src/report/tables/sent.ts';
 import { sentWarning } from '../../../support/sent-warnings.ts';
@@ -228,14 +227,6 @@ it('tables and CSV show the figures, which stop at 100', () => {
   expect(dataTable(report).rows[0]!.cells).toEqual(['item', 'visit', '101', '200', '100+']);
   const [, step] = parse<object>(renderCsv(report), { columns: true });
   expect(step).toMatchObject({ distinct_requests: '100', distinct_is_lower_bound: 'true', never_ran: '' });
-});
-
-it('a warning about the plan is not repeated by one about the run', () => {
-  const plan = planWith(when('iteration % 4 == 0', readItem), data(4));
-  const warnings = withWarnings(
-    planWith(`${get('/${item.id}', 'cache: { ttl: 1h }')}, ${post.replace('ask', 'order')}`, data(4)),
-  ).warnings!;
-  expect(reportOf({ ...plan, warnings }).warnings).toEqual([expect.stringContaining('has a cache')]);
 });
 
 describe('the digests of requests', () => {

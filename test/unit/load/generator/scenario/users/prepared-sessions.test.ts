@@ -1,10 +1,8 @@
 import { expect, it } from 'vitest';
 import type { Plan } from '../../../../../../node/src/load/plan/plan.ts';
-import { planWarnings } from '../../../../../../node/src/load/validate/warnings/plan-warnings.ts';
 import { planOf, problemsOf } from '../../../plan/a-plan.ts';
 import { runAgainst, type Site } from '../../simulated-site.ts';
 import { get } from '../flow/run-flow.ts';
-import { textsOf } from '../../../../../support/sent-warnings.ts';
 
 type Steps = readonly object[];
 
@@ -76,11 +74,8 @@ it.each<[string, number, ...Steps[]]>([
   expect(visit(scenarios)).toEqual({ logins, isRight: true });
 });
 
-it('refuses a second name and a template, and warns of a name without effect', () => {
+it('refuses a second name and a template', () => {
   const steps = [named('a'), get('/')];
   expect(problemsOf(textOf([[named('b'), ...steps]])).join()).toContain('only one session');
   expect(problemsOf(textOf([[named('${user}'), get('/')]])).join()).toContain('not a valid name for a session');
-  const warningsUnder = (load?: object): string => textsOf(planWarnings(planOf(textOf([steps, steps], load)))).join();
-  expect(warningsUnder({ model: 'rps', target: 1 })).toContain('has no effect');
-  expect(warningsUnder()).not.toContain('has no effect');
 });
