@@ -4,7 +4,7 @@ metadata:
 config:
   baseUrl: 'http://127.0.0.1:18080'
   timeout: '30s'
-  workers: 25
+  workers: 75
   duration: '20m'
   customHeaders: 'X-API-Key:partner-key-of-the-sample-shop, Accept:application/json'
 load: { model: 'rps', target: 75 }

@@ -5,7 +5,7 @@ metadata:
 config:
   baseUrl: 'http://127.0.0.1:18080'
   timeout: '30s'
-  workers: 50
+  workers: 1000
   duration: '30m'
 load:
   model: 'ramp'

@@ -4,7 +4,7 @@ metadata:
 config:
   baseUrl: 'http://127.0.0.1:18080'
   timeout: '30s'
-  workers: 30
+  workers: 100
   duration: '20m'
   customHeaders: 'Content-Type:application/json'
 load: { model: 'rps', target: 80 }

@@ -3,7 +3,7 @@ metadata: { name: 'Stress' }
 config:
   baseUrl: 'http://127.0.0.1:18080'
   timeout: '60s'
-  workers: 200
+  workers: 1000
   duration: '1h'
 load: { model: 'ramp', min: 10, max: 1000, rampDuration: '15m' }
 scenarios:
