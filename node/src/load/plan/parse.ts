@@ -16,12 +16,13 @@ import { withUsedColumns, withUsedRows } from './files/read-tables.ts';
 import { selectScenarios } from './select/select-scenarios.ts';
 import { runningScenarios, withoutTurnedOff } from './select/turned-off.ts';
 import { readTimestamps } from './files/read-timestamps.ts';
-import { type FindMistakes, type Mistake, placeMistakes } from './mistake.ts';
+import { type FindMistakes, type Mistake } from './mistake.ts';
 import { lostSpellings } from './build/lost-spellings.ts';
 import { headersAsData } from './files/header-row.ts';
 import { missingFields } from './files/missing-fields.ts';
 import { durationsWithoutUnit } from './rules/duration-rules.ts';
 import { idleKeys } from './select/idle-keys.ts';
+import { placeMistakes } from './draft/place-mistakes.ts';
 
 /**
  * Parses the text of a plan. Files, object stores, HTTP, the command line and the reducer of the replicated state all

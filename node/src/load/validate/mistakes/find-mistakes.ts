@@ -1,4 +1,5 @@
 import type { Mistake } from '../../plan/mistake.ts';
+import { missingFields, headerAsData } from '../../plan/text.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { variableUses } from '../variable-uses.ts';
 import { loadMistakes } from './loads.ts';
@@ -13,9 +14,7 @@ import { requestMistakes } from './requests.ts';
 import { jsonPathMistakes } from './json-paths.ts';
 import { userRowMistakes } from './user-rows.ts';
 import { laterRowMistakes } from './later-rows.ts';
-import { missingFields } from '../../plan/files/missing-fields.ts';
 import { rowsOf } from '../table-rows.ts';
-import { headerAsData } from '../../plan/files/header-row.ts';
 
 /** Lists the reasons to refuse a built plan. It reads a large file only if the plan has the file's location. */
 export function findMistakes(plan: Plan): readonly Mistake[] {

@@ -7,6 +7,7 @@ import {
   jsonValuesOf,
   textValuesAt,
   textValuesOf,
+  listAsText,
 } from '../../plan/steps.ts';
 import { plainValue, typedValue, type Value } from '../../syntax/expression/values.ts';
 import { formOf, type Plan } from '../../plan/plan.ts';
@@ -17,7 +18,6 @@ import { sampleOf } from './columns.ts';
 import { isText, type ValueTypes, valueTypes } from './value-types.ts';
 import type { SequenceUses } from '../variable-uses.ts';
 import type { Mistake } from '../../plan/mistake.ts';
-import { listAsText } from '../../plan/template/sent-values.ts';
 
 /** Finds values that would arrive, or be compared, with another type or spelling than the plan suggests. */
 export function valueMistakes(plan: Plan, uses: readonly SequenceUses[]): readonly Mistake[] {

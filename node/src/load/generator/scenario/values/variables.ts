@@ -6,11 +6,10 @@ import type { Subject } from '../../../syntax/expression/subject.ts';
 import { isList, plainValue, typedValue, type Value } from '../../../syntax/expression/values.ts';
 import { maskExpression } from '../../../secrets/mask-expression.ts';
 import type { SecretValues } from '../../../plan/secrets.ts';
-import { inExpression } from '../../../plan/steps.ts';
+import { inExpression, listAsText } from '../../../plan/steps.ts';
 import { isExpression, placeholdersOf, type Template } from '../../../syntax/template.ts';
 import { spellsBoolean } from '../../../syntax/values/spelling.ts';
 import { IterationRandom } from './random.ts';
-import { listAsText } from '../../../plan/template/sent-values.ts';
 
 export type { Value };
 
