@@ -8,6 +8,7 @@ import { renderMetrics } from '../../../../node/src/report/metrics/prometheus.ts
 import { runAgainst } from '../generator/simulated-site.ts';
 import { planOf } from '../plan/a-plan.ts';
 import { metricsText, runWithMetrics } from './metrics-sample.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 
 const run = runWithMetrics();
 const report = run.report();
@@ -66,6 +67,23 @@ describe('the result', () => {
 });
 
 describe('thresholds', () => {
+  it.each([
+    [2, 'response.json.n', 0],
+    [3, 'response.json.n', 99],
+    [100, 'has(response.json.n) ? response.json.n : null', 0],
+  ])('with %i of 200 values missing from %s give exit code %i', (missing, value, code) => {
+    const plan = planOf(`config: { baseUrl: 'https://127.0.0.1', duration: 2s }
+load: { model: rps, target: 100 }
+metrics: { m: { type: value } }
+scenarios: [{ name: a, steps: [{ ${get}, record: { m: '${value}' } }] }]
+thresholds: [{ metric: m, expect: max < 5 }]`);
+    let count = 0;
+    const answer = () => ({ status: 200, body: count++ < missing ? '{"x":1}' : '{"n":1}' });
+    const result = runAgainst({ responseMs: () => 1, answer }, plan).report();
+    expect(exitCodeOf(result)).toBe(code);
+    expect(result.thresholds![0]!.missing?.startsWith('3 of 200 could not be recorded')).toBe(code ? true : undefined);
+  });
+
   it('judge the values that their filters and windows choose', () => {
     const cases = [
       ['hit, expect: share > 90%', 0.75, false],

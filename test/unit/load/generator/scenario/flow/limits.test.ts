@@ -120,3 +120,20 @@ describe('null', () => {
     expect(run({ path: '/${id}' }, {}, { default: 'none' }).paths).toEqual(['/', '/none']);
   });
 });
+
+it('a list that only the run reveals fails a step that would send it as one text', () => {
+  const run = (value: unknown) =>
+    runFlow(
+      {
+        steps: [
+          get('/', { extract: [{ type: 'jsonPath', name: 'ids', jsonPath: '$.ids' }] }),
+          { request: { path: '/a', queryParams: { id: value } } },
+        ],
+      },
+      () => ({ body: '{"ids":[4,5]}' }),
+    );
+  const { paths, steps } = run('${ids}');
+  expect(paths).toEqual(['/']);
+  expect(steps.errorReasons.get('template_error')).toContain("write { each: '${ids}' }");
+  expect(run({ each: '${ids}' }).paths).toEqual(['/', '/a?id=4&id=5']);
+});
