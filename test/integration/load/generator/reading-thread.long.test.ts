@@ -27,7 +27,7 @@ metrics: { wait: { type: time }, unknown: { type: value } }
 scenarios:
   - name: shop
     steps:
-      - set: { wanted: '\${iteration % 500}', kept: earlier }
+      - set: { wanted: '\${iteration % 500}', kept: earlier, gone: earlier }
       - name: list
         request: { method: GET, path: /list }
         repeat: { until: 'response.cookies.visit == "v1" && response.path == "/list"', max: 2 }
@@ -37,6 +37,7 @@ scenarios:
           - { type: css, name: title, css: 'item[id="\${wanted}"]' }
           - { type: xpath, name: even, xpath: '//item[\${wanted} mod 2 = 0]/@id', pick: random, default: odd }
           - { type: regex, name: kept, regex: 'absent (.)', keep: true }
+          - { type: regex, name: gone, regex: 'absent (.)', keep: false }
           - { type: cookie, name: visit, cookie: visit }
         record: { wait: 'duration("2s")', unknown: response.json.size }
       - name: wrong
@@ -44,7 +45,7 @@ scenarios:
         assertions: [{ type: xpath, path: 'count(//item)', expected: 1 }]
         onFailure: continue
       - name: order
-        request: { method: GET, path: '/order?\${any},\${title},\${even},\${kept},\${visit},\${randomInt(1, 1000000)}' }`;
+        request: { method: GET, path: '/order?\${any},\${title},\${even},\${kept},\${has(vars.gone)},\${visit},\${randomInt(1, 1000000)}' }`;
 
 /** Starts the plan. `orders` are what the target has received of the extracted values. */
 async function start(warn?: (text: string) => void, textFor = planText) {
@@ -107,13 +108,13 @@ it('the thread reads responses as the generator does, which takes over again if 
 
   const count = run.orders.length;
   const [list, wrong] = run.measurements.scenarios[0]!.steps;
-  expect(list).toMatchObject({ requests: count, failed: 0, assertionsPassed: count, extractionsFailed: count });
+  expect(list).toMatchObject({ requests: count, failed: 0, assertionsPassed: count, extractionsFailed: 2 * count });
   expect(wrong!.failedAssertions.get(0)).toEqual({ count, example: '500' });
   expect(metricOf(list!, 'wait')).toMatchObject({ count, max: 2_000, failures: null });
   expect(metricOf(list!, 'unknown')).toMatchObject({
     failures: [count, expect.any(Number), expect.stringContaining('not JSON')],
   });
-  for (const order of run.orders) expect(order).toMatch(/\?\d+,lamp \d+,(\d+|odd),earlier,v1,\d+$/);
+  for (const order of run.orders) expect(order).toMatch(/\?\d+,lamp \d+,(\d+|odd),earlier,false,v1,\d+$/);
   const costs = readerCostsOf(run.plan, [run.measurements]).filter(({ ms }) => ms > 0);
   expect(costs).toContainEqual(
     expect.objectContaining({ name: 'the xpath extraction "any" of step "list"', responses: count }),

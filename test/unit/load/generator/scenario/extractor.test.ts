@@ -70,10 +70,12 @@ it.each([
 
 it('a hostile page cannot block the generator', { tags: 'long' }, () => {
   const startedMs = performance.now();
-  expect(extract({ type: 'css', css: 'b b b i', attribute: null }, '<b>'.repeat(300_000))).toBeNull();
-  expect(
+  expect(() => extract({ type: 'css', css: 'b b b i', attribute: null }, '<b>'.repeat(300_000))).toThrow(
+    '40,000 elements',
+  );
+  expect(() =>
     extract({ type: 'css', css: 'b ~ b:nth-last-child(2) i', attribute: null }, '<b></b>'.repeat(300_000)),
-  ).toBeNull();
+  ).toThrow('40,000 elements');
   expect(extract({ type: 'css', css: 'b', attribute: null }, `${'<b>'.repeat(1000)}x${'</b>'.repeat(1000)}`)).toEqual([
     'x',
     false,

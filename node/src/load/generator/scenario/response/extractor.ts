@@ -64,8 +64,8 @@ export class Extractor {
       if (found !== null && typeof found !== 'string') variables.assign(name, found);
       else {
         failed++;
-        const isKept = (keep ?? view.followsExtraction) && variables.written(name) !== undefined;
-        if (!isKept) variables.unset(name, found ?? 'nothing');
+        variables.noteProblem(name, found ?? 'nothing');
+        if (!(keep ?? view.followsExtraction)) variables.unset(name);
       }
     }
     return failed;

@@ -138,10 +138,8 @@ export class Variables implements Scope {
     this.#values.set(name, value);
   }
 
-  /** `found` says what the extraction of the variable has found instead of a value. */
-  unset(name: string, found: string): void {
+  unset(name: string): void {
     this.#values.set(name, { text: '', isJson: false, isUnset: true });
-    this.noteProblem(name, found);
   }
 
   /** Like `assign`, but a round that has read the variable from outside its loop changes it there, for all rounds. */
