@@ -123,6 +123,8 @@ const mistakes: readonly (readonly [message: string, plan: Parts, ...remedies: P
     { top: 'data: {a: {rows: [{n: 1}, {n: ""}]}}' },
     { steps: posting("json: '${a}'") },
     { steps: get('/${string(a.n)}') },
+    { steps: posting("json: '${a.n}'") },
+    { steps: posting("body: '${a.n}'") },
     { steps: get('/${a.n}', `if: 'a.n != ""'`) },
   ],
   [

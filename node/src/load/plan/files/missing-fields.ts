@@ -23,6 +23,8 @@ export function missingFields(plan: Plan, position: number, readGaps: () => Gaps
     const placeholders = nodesOf(wholeFlowOf(scenario))
       .flatMap((node) => ('step' in node ? fieldsOf(scenario.steps[node.step]!) : fieldsOf(node)))
       .concat(generalFields(plan, scenario))
+      // A row may have no body, as that of a GET has.
+      .filter(({ place, value }) => place !== 'body' || !/^"?\$\{[^}]*\}"?$/.test(value))
       .flatMap((field) => field.placeholders);
     const computed = placeholders
       .filter((each) => !columns.has(each))
