@@ -133,7 +133,9 @@ async function release(runs: Runs): Promise<string[]> {
   const { report } = await runs.on(1);
   const hasFailingUsers = runningScenarios(plan).some((each) => {
     const { model, users, pacing } = loadOf(plan, each);
-    const hasFailed = report.scenarios.some(({ name, failed }) => name === each.name && failed > 0);
+    const hasFailed = report.scenarios.some(
+      ({ name, steps }) => name === each.name && steps.some(({ failed }) => failed > 0),
+    );
     return model === 'concurrent' && users !== 1 && pacing === undefined && hasFailed;
   });
   if (hasFailingUsers) return ['corrected: a virtual user that fails waits as long as a success takes'];

@@ -2,8 +2,9 @@ import { groupBy, mostFrequent } from '../../lib/collections.ts';
 import { writtenOrigin } from '../../load/plan/steps.ts';
 import type { Field } from '../http/request.ts';
 import { placeholder } from '../text/templates.ts';
-import { basicHeader, isCredentialHeader } from '../values/secrets.ts';
+import { basicHeader } from '../values/secrets.ts';
 import type { Auth, DraftStep } from './draft-plan.ts';
+import { isCredential } from '../../load/syntax/values/headers.ts';
 
 const hasName = (one: Field, other: Field): boolean => one.name.toLowerCase() === other.name.toLowerCase();
 const isSame = (one: Field, other: Field): boolean => hasName(one, other) && one.value === other.value;
@@ -38,7 +39,7 @@ export function credentialOriginsOf(
   base: string,
   shared: readonly Field[],
 ): readonly string[] {
-  const credentials = shared.filter(({ name }) => isCredentialHeader(name));
+  const credentials = shared.filter(isCredential);
   const senders = steps.filter(({ request }) =>
     request.headers.some((own) => credentials.some((each) => isSame(each, own))),
   );
@@ -60,10 +61,7 @@ export function ownHeaders(step: DraftStep, shared: SharedRequest): ReadonlyMap<
   if (isListed && shared.auth !== undefined && !own.some(({ name }) => /^authorization$/i.test(name)))
     headers.set('Authorization', null);
   for (const header of own)
-    if (
-      !shared.headers.some((each) => isSame(each, header)) ||
-      (needsOwnCredentials && isCredentialHeader(header.name))
-    )
+    if (!shared.headers.some((each) => isSame(each, header)) || (needsOwnCredentials && isCredential(header)))
       headers.set(header.name, header.value);
   for (const header of shared.headers) if (!own.some((each) => hasName(each, header))) headers.set(header.name, null);
   return headers.size > 0 ? headers : undefined;

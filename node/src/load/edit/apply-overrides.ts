@@ -12,6 +12,7 @@ import {
   fieldOf,
   LineIndex,
   movedAddresses,
+  valueAtOldOrigin,
   type Path,
   ResolvedDocument,
   textsOf,
@@ -102,7 +103,14 @@ const pinPath = ['config', 'resolveTargetAddr'];
 function baseUrlChanges(text: string, baseUrl: string, files: PlanFiles): readonly Change[] {
   const option = '--base-url';
   const document = editable(text)?.document;
-  const moved = document === undefined ? [] : movedAddresses(new ResolvedDocument(document, files).draft, baseUrl);
+  const draft = document && new ResolvedDocument(document, files).draft;
+  const stuck = draft && valueAtOldOrigin(draft, baseUrl);
+  if (stuck)
+    throw new TuttiError(
+      'SETTINGS_INVALID',
+      `${option} cannot move ${fieldOf(stuck)}, which names the origin of baseUrl for the address of a step; write only paths there`,
+    );
+  const moved = draft ? movedAddresses(draft, baseUrl) : [];
   const ofSteps = moved.map(({ path, from, to }): Change => {
     if (valueAt(document!.value, path) === from) return { option, path, value: to };
     throw new TuttiError(

@@ -1,8 +1,10 @@
 import { nodesOf, variablesSetIn, wholeFlowOf, flowOf } from '../plan/flow.ts';
-import type { Extraction, FlowNode, NameValue, Plan, Scenario } from '../plan/plan.ts';
+import type { Extraction, FlowNode, NameValue, Plan, Scenario, Step } from '../plan/plan.ts';
 import { actionAt, fieldsOf, readsOf, resultsOf, sentFields } from '../plan/steps.ts';
 import { isCredentialName } from '../secrets/traffic-mask.ts';
 import type { SharedValues } from './run-context.ts';
+import { requestFieldsOf } from './scenario/users/request-fields.ts';
+import { isLogin } from './scenario/users/logins.ts';
 
 /**
  * Returns the part of the teardown that undoes a failed setup, or null if there is none. Any other step might delete
@@ -13,8 +15,15 @@ export function partialTeardown(plan: Plan, values: SharedValues): Scenario | nu
   if (setup === undefined || teardown === undefined) return null;
   const texts = new Map(values.map(({ name, text }) => [name, text]));
   const missing = variablesSetIn(plan, setup).filter((name) => !texts.has(name));
-  const flow = new Pruner(teardown, extractedIn(setup, texts), new Set(missing)).prune(flowOf(teardown));
-  return nodesOf(flow).some((node) => 'step' in node || node.type === 'call') ? { ...teardown, flow } : null;
+  // A login deletes nothing, and the other steps need it.
+  const logins = teardown.steps.filter((step) => {
+    const request = requestFieldsOf(plan, teardown, step);
+    return /^(?:GET|POST)$/.test(request.method) && isLogin(step.name, request);
+  });
+  const flow = new Pruner(teardown, extractedIn(setup, texts), new Set(missing), logins).prune(flowOf(teardown));
+  const acts = (node: FlowNode): boolean =>
+    'step' in node ? !logins.includes(teardown.steps[node.step]!) : node.type === 'call';
+  return nodesOf(flow).some(acts) ? { ...teardown, flow } : null;
 }
 
 const readBy = (value: NameValue): readonly string[] => readsOf(fieldsOf({ type: 'set', values: [value] }));
@@ -45,11 +54,13 @@ class Pruner {
   readonly #teardown: Scenario;
   readonly #own: Set<string>;
   readonly #missing: Set<string>;
+  readonly #logins: readonly object[];
 
-  constructor(teardown: Scenario, own: Set<string>, missing: Set<string>) {
+  constructor(teardown: Scenario, own: Set<string>, missing: Set<string>, logins: readonly Step[]) {
     this.#teardown = teardown;
     this.#own = own;
     this.#missing = missing;
+    this.#logins = logins;
   }
 
   prune(nodes: readonly FlowNode[]): readonly FlowNode[] {
@@ -74,7 +85,8 @@ class Pruner {
         );
       return [node];
     }
-    if (!('steps' in node) && !usesOwn && node.type !== 'pause') return this.#leaveOut(node);
+    if (!('steps' in node) && !usesOwn && node.type !== 'pause' && !this.#logins.includes(action))
+      return this.#leaveOut(node);
     this.#note(resultsOf(action), usesOwn);
     if (!('steps' in node) || (node.type === 'scope' && usesOwn)) return [node];
     const steps = this.prune(node.steps);

@@ -97,7 +97,7 @@ export function requestsOf(scenario: Scenario): Extent {
 }
 
 /** Returns the least time that an iteration pauses, if each think time takes its `minMs` or its `maxMs`. */
-function leastThinkMs(scenario: Scenario, limit: 'minMs' | 'maxMs'): number {
+export function leastThinkMs(scenario: Scenario, limit: 'minMs' | 'maxMs'): number {
   const costs = timeCosts(scenario.steps, 0, (time) => Math.max(time.minMs, time[limit]));
   return extentOf(iterationFlowOf(scenario), costs).least;
 }

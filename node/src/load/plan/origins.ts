@@ -20,4 +20,4 @@ export function areAllElsewhere(plan: Origins, addresses: readonly string[]): bo
 
 /** Says that a step's origin does not get these headers of `customHeaders`, and gives both ways to write the step. */
 export const strayCredentials = (names: readonly string[], origin: string): string =>
-  `goes to another origin than baseUrl, which does not get ${names.join(', ')} of customHeaders; to send it there, add "credentialOrigins: ['${origin}']" to "config", or else give the step the header "${names.map((name) => `${name}: null`).join(', ')}"`;
+  `goes to another origin than baseUrl, which does not get ${names.join(', ')} of customHeaders; to send it there, add "credentialOrigins: ['${origin}']" to "config", or else give the step ${names.length === 1 ? 'the header' : 'the headers'} ${names.map((name) => `"${name}: null"`).join(' and ')}`;

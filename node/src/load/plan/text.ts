@@ -9,7 +9,7 @@ export { importsOf, isWellKnown, pathsOfImport } from './grpc/imports.ts';
 export { environmentAdvice, ourExpressionFor } from './other-tools/words.ts';
 export { parsePlan, runningText } from './parse.ts';
 export { describePlanProblems, fieldOf, type Path, toProblems } from './problems.ts';
-export { movedAddresses } from './resolve/moved-addresses.ts';
+export { movedAddresses, valueAtOldOrigin } from './resolve/moved-addresses.ts';
 export { ResolvedDocument } from './resolve/resolve.ts';
 export { assignmentOf, type PlanWithVariables, textsOf, withStackVariables } from './resolve/set-variables.ts';
 export { loadsIn, type PlacedLoad } from './rules/load-rules.ts';

@@ -57,6 +57,12 @@ describe('after a failed setup, the teardown', () => {
     });
   });
 
+  it('logs in for the steps that it runs, and only for them', async () => {
+    const teardown = [logIn, remove('/sessions'), remove('/shops/${shop}')];
+    expect((await run({ setup: [create('shop'), fail], teardown })).deleted).toEqual(['/shops/1 session=ann']);
+    expect((await run({ setup: [fail, create('shop')], teardown })).setup).not.toHaveProperty('teardown');
+  });
+
   it('follows values through lists, loops and its own steps', async () => {
     const { deleted } = await run({
       setup: [
@@ -96,7 +102,10 @@ describe('a plan whose setup logs in', () => {
   it('is refused if its users do not', () => {
     expect(parseAndWarn(textOf({ setup: [logIn] }))).toMatchObject({
       problems: [
-        { field: 'setup', message: expect.stringMatching(/log in under "onStart".*"cookies: perIteration"/) as string },
+        {
+          field: 'setup[0]',
+          message: expect.stringMatching(/log in under "onStart".*"cookies: perIteration"/) as string,
+        },
       ],
     });
   });

@@ -27,7 +27,7 @@ export const corrections: readonly Correction[] = [
       withSteps(plan, ({ extract = [] }) => {
         for (const each of extract) {
           if (each.jsonPath?.includes('[')) each.pick ??= 'first';
-          if (each.pick !== 'all') each.default ??= '7';
+          each.default ??= each.pick === 'all' ? [] : '7';
           delete each.keep;
         }
       }),

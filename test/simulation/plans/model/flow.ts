@@ -169,8 +169,11 @@ export class Strand {
 
   #runRequest(step: Step): void {
     if (step.cache && this.#usesCache(step)) return;
-    if (step.onFailure === 'continue') attempt(() => this.#sendRounds(step));
-    else this.#sendRounds(step);
+    const progress = { hasExtracted: false };
+    if (step.onFailure !== 'continue') return this.#sendRounds(step, progress);
+    if (attempt(() => (this.#sendRounds(step, progress), true)) === true || progress.hasExtracted) return;
+    for (const each of step.extract ?? [])
+      if (each.default === undefined && !each.keep) this.variables.set(each.name, undefined);
   }
 
   #usesCache(step: Step): boolean {
@@ -188,18 +191,18 @@ export class Strand {
     return true;
   }
 
-  #sendRounds(step: Step): void {
+  #sendRounds(step: Step, progress: { hasExtracted: boolean }): void {
     const { times = 1, until, max = times, every } = step.repeat ?? {};
-    let hasExtracted = false;
     for (let round = 1; ; round++) {
       const sent = this.#sendWithRetries(step);
       const { answer } = sent.chain.at(-1)!;
       // `until` may need the values, so they are extracted before the other assertions are checked.
       const assertions = (step.assertions ?? []).filter(({ type }) => type === 'statusCode');
       const extracts = until ? succeeds({ ...step, assertions }, answer, this.lookup) : !sent.hasFailed;
-      const isAmbiguous = extracts && attempt(() => (this.#keepValues(step, sent, hasExtracted), true)) !== true;
+      const isAmbiguous =
+        extracts && attempt(() => (this.#keepValues(step, sent, progress.hasExtracted), true)) !== true;
       if (isAmbiguous) sent.hasFailed = true;
-      else hasExtracted ||= extracts;
+      else progress.hasExtracted ||= extracts;
       let isLast = round === max;
       if (until !== undefined && typeof answer.status === 'number' && !isAmbiguous) {
         const isMet = attempt(() => holds(until, withResponse(answer, this.lookup))) === true;

@@ -311,6 +311,24 @@ const mistakes: readonly (readonly [message: string, plan: Parts, ...remedies: P
     { steps: get('/${randomString(20)}') },
     { steps: posting('bodySize: 200KB') },
   ],
+  [
+    '"contentType" takes no variables',
+    { steps: posting("multipart: [{name: a, value: b, contentType: 'image/${uuid}'}]") },
+  ],
+  [
+    'its last steps would never run',
+    { steps: `${get('/', 'thinkTime: 2m')}, ${get()}` },
+    { config: 'gracefulStop: 2m' },
+    { steps: `${get()}, ${get('/', 'thinkTime: 2m')}` },
+    { steps: `${get('/', 'thinkTime: {min: 1s, max: 4m}')}, ${get()}` },
+  ],
+  [
+    'only the setup logs in',
+    {
+      top: `setup: [${logIn()}, {request: {method: POST, path: /graphql, json: {query: '{a}'}}}, {request: {method: POST, path: /logout}}]`,
+    },
+    { top: `setup: [${logIn()}, {request: {method: POST, path: /graphql, json: {query: 'mutation {a}'}}}]` },
+  ],
   ['not valid base64', { steps: "{websocket: {path: /}, steps: [{send: {base64: 'hi!'}}]}" }],
   [
     'resolveTargetAddr',

@@ -1,10 +1,18 @@
-import { credentialHeader } from '../../secrets/traffic-mask.ts';
 import { withClientBehaviour } from './client-headers.ts';
 import type { Origin, OriginOf } from './origin.ts';
 import { hostOf, type HttpRequest } from './request.ts';
+import { isCredential } from '../../syntax/values/headers.ts';
 
 /** Fetch allows 20 redirects and the Rust tool 10. A longer chain is probably a loop. */
 export const maxRedirects = 10;
+
+/** Where credentials may go. */
+export interface Trust {
+  /** The origins that get the credentials of `auth` and `customHeaders`. */
+  readonly trusted: readonly (string | null)[];
+  /** The headers of the plan that are credentials. Once their secrets are filled in, a request does not show that. */
+  readonly credentials: readonly string[];
+}
 
 /**
  * Returns the request that follows a redirect, or the reason why there is none. `location` is the value of the Location
@@ -15,7 +23,7 @@ export function followRedirect(
   status: number,
   location: string | undefined,
   originOf: OriginOf,
-  trusted: readonly (string | null)[] = [],
+  { trusted = [], credentials = [] }: Partial<Trust> = {},
 ): HttpRequest | string {
   const { authority, secure } = request.origin;
   const scheme = secure ? 'https' : 'http';
@@ -38,7 +46,11 @@ export function followRedirect(
   const keepsBody = method === request.method && status !== 303;
   const kept = request.headers.filter((header) => {
     const name = header.name.toLowerCase();
-    return name !== 'host' && (keepsBody || !describesBody.test(name)) && (isTrusted || !credentialHeader.test(name));
+    return (
+      name !== 'host' &&
+      (keepsBody || !describesBody.test(name)) &&
+      (isTrusted || !(isCredential(header) || credentials.includes(header.name)))
+    );
   });
   const next = {
     origin,

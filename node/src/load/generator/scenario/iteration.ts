@@ -29,7 +29,12 @@ export class Iteration implements IterationState {
   user = 0;
   startedMs = 0;
   segment: Segment = null;
-  readonly progress: IterationState['progress'] = { flowKey: 'flow', actionsInARow: 0, isUnanswered: false };
+  readonly progress: IterationState['progress'] = {
+    flowKey: 'flow',
+    actionsInARow: 0,
+    isUnanswered: false,
+    hasContinued: false,
+  };
   /** Whether it has left something out because its time ran out. */
   isCutShort = false;
   starts: IterationState['starts'] = null;
@@ -107,7 +112,7 @@ export class Iteration implements IterationState {
     this.state = state;
     this.startedMs = plannedMs;
     this.progress.actionsInARow = this.#skippedMs = this.#activeMs = 0;
-    this.isCutShort = false;
+    this.isCutShort = this.progress.hasContinued = false;
     this.starts = this.#failure = this.#onStopped = null;
     return (this.#memory = state.memoryOf(scenario));
   }
@@ -225,15 +230,14 @@ export class Iteration implements IterationState {
     measured.durationUs.record(durationUs);
     tally(measured, this.segment, 'ended');
     tally(measured, this.segment, failure === null ? 'succeeded' : 'failed');
-    if (failure === null) {
-      measured.succeeded++;
-      usualTime?.add(this.#activeMs);
-    } else {
+    if (failure === null) measured.succeeded++;
+    else {
       measured.failed++;
-      this.#skippedMs += usualTime?.savedMs(this.#activeMs) ?? 0;
       const step = measured.steps[failure.row];
       if (step !== undefined) (step.failedIterationsUs ??= new Histogram()).record(durationUs);
     }
+    if (failure === null && !this.progress.hasContinued) usualTime?.add(this.#activeMs);
+    else this.#skippedMs += usualTime?.savedMs(this.#activeMs) ?? 0;
     // A virtual user still waits for the time that a failure saves, or it would send more load than the sound users.
     this.host.finished(this, failure, nowMs, isClosedModel ? this.#skippedMs : 0, pacingMs ?? pacing?.fallbackMs);
   }

@@ -12,7 +12,9 @@ export const placeMistakes = (mistakes: readonly Mistake[], document: DraftedDoc
       const { message, fragment } = mistake;
       const path = pathOf(mistake, document);
       if (fragment === undefined) return { path, at: 'key', message };
-      const found = textsIn(valueAt(document.value, path), path, true).find(({ text }) => text.includes(fragment));
+      const all = textsIn(valueAt(document.value, path), path, true).filter(({ text }) => text.includes(fragment));
+      // A name often repeats the path of its step.
+      const found = all.find((each) => each.path.at(-1) !== 'name') ?? all[0];
       return found ? { path: found.path, at: found.at ?? 'value', fragment, message } : { path, at: 'key', message };
     });
 

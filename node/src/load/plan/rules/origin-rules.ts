@@ -1,5 +1,4 @@
 import { scanTemplate, variablesOf } from '../../syntax/template.ts';
-import { credentialHeader } from '../../syntax/values/headers.ts';
 import type { PlanDraft } from '../draft/draft.ts';
 import { allSteps, type PlacedStep, scenarioSteps, sequencesIn, withInnerSteps } from '../draft/steps.ts';
 import { writtenFields } from '../draft/written-fields.ts';
@@ -8,6 +7,7 @@ import { atKey, type Path, type Violation } from '../problems.ts';
 import { at } from '../raw-values.ts';
 import { customHeaders } from './plan-variables.ts';
 import { setBy, settersIn } from './step-variables.ts';
+import { isCredential } from '../../syntax/values/headers.ts';
 
 /** Refuses plans that seem to send credentials where they do not go. */
 export function originViolations(plan: PlanDraft): readonly Violation[] {
@@ -37,7 +37,7 @@ export function originFiller(plan: PlanDraft): (address: string) => string {
 /** The plan may mean one token for two APIs, or may have overlooked the header, so it has to say which. */
 function strayHeaders(plan: PlanDraft, origins: Origins): readonly Violation[] {
   const credentials = customHeaders(plan.config)
-    .filter(([name]) => credentialHeader.test(name.toLowerCase()))
+    .filter(([name, value]) => isCredential({ name, value: String(value) }))
     .map(([name, value]) => ({ name, reads: variablesOf(scanTemplate(String(value)).parts) }));
   const trusted = trustedOrigins(origins);
   if (credentials.length === 0 || trusted.includes(null, 1)) return [];

@@ -7,8 +7,19 @@ export function isHeaderName(name: string): boolean {
   return /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/.test(name);
 }
 
-/** Matches the lower-case names of headers that may identify the user. They stay with their origin. */
+/** Matches the lower-case names of headers that may identify the user, whose values are masked. */
 export const credentialHeader = /auth|cookie|token|secret|session|password|credential|(^|-)(api-?)?key$/;
+
+/** Returns whether a header must stay with its origin. `value` may be a template, in which a secret makes it a credential. */
+export function isCredential({ name, value }: { readonly name: string; readonly value: string }): boolean {
+  const words = name.replace(/_|(?<=[a-z])(?=[A-Z])/g, '-').toLowerCase();
+  if (/idempoten|(?:^|-)author(?:-|$)/.test(words) || defaultHeaders.includes(words)) return false;
+  return (
+    credentialHeader.test(words) ||
+    /jwt|pass(?:wd)?$/.test(words) ||
+    /^(?:Bearer|Basic) |\$\{[^}]*\b(?:env|secret)\./.test(value)
+  );
+}
 
 /** The headers that a request has unless the plan sets them or leaves them out, in lower case. */
 export const defaultHeaders: readonly string[] = ['user-agent', 'accept', 'accept-encoding', 'content-type'];

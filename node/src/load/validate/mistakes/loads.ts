@@ -1,6 +1,6 @@
 import { formatDurationMs } from '../../../lib/text/units.ts';
 import { inFlightLimit } from '../../generator/in-flight.ts';
-import { hasNoTimeLimit, journeyMs, meanPacingMs, rateOf } from '../../plan/estimates.ts';
+import { hasNoTimeLimit, journeyMs, meanPacingMs, rateOf, leastThinkMs } from '../../plan/estimates.ts';
 import { planLimits } from '../../plan/limits.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { planOf, type Schedule, schedulesOf } from '../../plan/schedules.ts';
@@ -10,6 +10,7 @@ import { type Mistake, placeOfTable } from '../../plan/mistake.ts';
 import { rowShortages } from '../row-shortages.ts';
 import { finishingMs, lastThinkMs, meanThinkMs, stageAdvice } from '../warnings/load-warnings.ts';
 import { arrivalsBefore } from '../../schedule/arrivals.ts';
+import { awaitedLoads } from '../../schedule/chains.ts';
 
 /** Finds what is certain to keep a plan from sending all of its load. */
 export function loadMistakes(whole: Plan): readonly Mistake[] {
@@ -24,7 +25,7 @@ export function loadMistakes(whole: Plan): readonly Mistake[] {
       (key: string) =>
       (message: string): Mistake => ({ sequence: plan.scenarios[0], keys: ['load', key], message: which + message });
     // The other messages would advise fitting the whole load to what is most likely a slip.
-    const oversized = oversizedJourneys(plan, schedule);
+    const oversized = awaitedLoads(whole, []).includes(schedule) ? [] : oversizedJourneys(plan, schedule);
     if (oversized.length > 0) return oversized;
     return [
       ...missedPacing(plan, schedule),
@@ -35,22 +36,19 @@ export function loadMistakes(whole: Plan): readonly Mistake[] {
   return [...ofRows, ...ofLoads];
 }
 
-/** A short burst of iterations that think for up to this long is a plausible test. */
-const plausibleJourneyMs = 120_000;
-
-/** Finds think times that are out of all proportion to their load, so that the steps after them never run. */
+/** Finds think times after which no iteration has time left, so that its last steps never run. */
 function oversizedJourneys(plan: Plan, schedule: Schedule): readonly Mistake[] {
   const lengthMs = schedule.endMs - schedule.startMs;
   const allowedMs = finishingMs(plan, schedule);
   const fitting = formatDurationMs(Math.min(Math.floor(lengthMs / 2), allowedMs));
   return plan.scenarios
-    .filter((each) => journeyMs(each) - lastThinkMs(each) > Math.max(10 * lengthMs, plausibleJourneyMs, allowedMs))
+    .filter((each) => leastThinkMs(each, 'minMs') - lastThinkMs(each) > lengthMs + allowedMs)
     .map((sequence) => ({
       sequence,
       fragment: 'thinkTime',
       message:
         `an iteration of "${sequence.name}" has ${formatDurationMs(journeyMs(sequence))} of think time, but its load lasts only ` +
-        `${formatDurationMs(lengthMs)}, so its last steps would never run; shorten the think time to ${fitting} or less in all, let the load last much longer, or move the wait to the end`,
+        `${formatDurationMs(lengthMs)}, so its last steps would never run; shorten the think time to ${fitting} or less in all, raise the duration or config.gracefulStop, or move the wait to the end`,
     }));
 }
 

@@ -87,7 +87,8 @@ function variablesOf(plan: Plan, sequences: readonly Scenario[], before?: Step):
   const list = (): ReadonlyMap<string, string> => {
     // The setup and the teardown get no rows.
     const columns = sequences.some((each) => plan.scenarios.includes(each)) ? [...columnVariables(plan)] : [];
-    const own = sequences.flatMap((each) => variablesKnownIn(plan, each, before));
+    // In another syntax, this word never means tutti's number of a user.
+    const own = sequences.flatMap((each) => variablesKnownIn(plan, each, before).filter((name) => name !== 'user'));
     return new Map([
       ...columns.map((name) => [name.slice(name.indexOf('.') + 1), name] as const),
       ...[...columns, ...own].map((name) => [name, name] as const),
@@ -98,7 +99,8 @@ function variablesOf(plan: Plan, sequences: readonly Scenario[], before?: Step):
 }
 
 function placeOf(place: SentPlace, text: string): Place {
-  if (place === 'path' || place === 'query' || place === 'header') return place;
+  if (place === 'path' || place === 'header') return place;
+  if (place === 'query') return /^\s*(?:query|mutation)\b.*\{/s.test(text) ? 'graphql' : place;
   return /"query"|^\s*(?:query|mutation)\b/.test(text) ? 'graphql' : 'body';
 }
 
@@ -117,7 +119,9 @@ function mistakesIn(
       for (const match of text.matchAll(pattern)) {
         if (mistakes.size === planLimits.problems) return [...mistakes.values()];
         const { 0: fragment, 1: name = '' } = match;
-        if (!(find(name) === undefined ? isClear?.(match, place) : !isKeyOfJson(match))) continue;
+        // A body that has both spellings, as a Cypher query with its parameters does, means both.
+        const isMeant = isKeyOfJson(match) || (place === 'body' && field.placeholders.includes(name));
+        if (!(find(name) === undefined ? isClear?.(match, place) : !isMeant)) continue;
         const asText = `(for the text, write \${'${fragment}'})`;
         const message = `"${sender}" sends the text ${fragment} ${asText}; ${remedyFor(match, place, find)}`;
         mistakes.set(fragment, { ...where, fragment, message });

@@ -95,6 +95,11 @@ function clearedLogin(plan: Plan, { sequence, requests, hasCredentials, reads }:
   ];
 }
 
+function writes({ method, path, fields, step }: Request): boolean {
+  if (/graphql/i.test(path)) return fields.some(({ value }) => /\bmutation\b/.test(value));
+  return method !== 'GET' && !/(?:log|sign)[-_ ]?out|search/i.test(`${step.name} ${path}`);
+}
+
 function loginOfSetupAlone(plan: Plan, sessions: ReadonlyMap<Scenario, Session>): readonly Mistake[] {
   const setup = plan.setup && sessions.get(plan.setup);
   if (setup?.login === undefined || setup.hasCredentials) return [];
@@ -106,7 +111,7 @@ function loginOfSetupAlone(plan: Plan, sessions: ReadonlyMap<Scenario, Session>)
     return isAnonymous(session) && !tokens.some(({ name }) => session.reads.has(name));
   };
   // A setup that goes on to write, or a plan of new visitors, logs in only to prepare the data.
-  const isForItself = later.some(({ method }) => method !== 'GET') || plan.scenarios.every(({ cookies }) => cookies);
+  const isForItself = later.some(writes) || plan.scenarios.every(({ cookies }) => cookies);
   if (isForItself || !plan.scenarios.every(lacksSession)) return [];
   const message = `only the setup logs in, with "${login.step.name}", and its cookies do not reach the users; log in under "onStart", or extract the cookie and send it in a Cookie header; if the users are anonymous, add "cookies: perIteration" to "config"`;
   return [{ sequence, step: login.step, message }];

@@ -76,7 +76,7 @@ function neverEqual({ sequence, all }: SequenceUses, types: ValueTypes): readonl
       }[wanted];
       const conversion =
         has === 'text'
-          ? `, or write bool(${shown(name)})`
+          ? `, or write bool(${shown(name)}) if the text is "true" or "false"`
           : wanted === 'text'
             ? `, or write string(${shown(name)})`
             : '';

@@ -8,6 +8,7 @@ import { builtinVariables } from '../../syntax/template.ts';
 import { type SequenceUses, type Use } from '../variable-uses.ts';
 import { type Mistake, placeOfTable } from '../../plan/mistake.ts';
 import { TableRows } from '../../plan/rows.ts';
+import { sentFields } from '../../plan/template/fields.ts';
 
 /** Finds variables that have another value than the plan suggests, and values that cannot be built. */
 export function variableMistakes(plan: Plan, uses: readonly SequenceUses[]): readonly Mistake[] {
@@ -16,6 +17,7 @@ export function variableMistakes(plan: Plan, uses: readonly SequenceUses[]): rea
     ...templatesInRows(plan),
     ...uses.filter(({ sequence }) => plan.scenarios.includes(sequence)).flatMap((each) => lostChanges(plan, each)),
     ...uses.flatMap(templatesInNames),
+    ...uses.flatMap(templatesInFixedFields),
     ...uses.flatMap(impossibleValues),
   ];
 }
@@ -93,9 +95,26 @@ function templatesInNames({ sequence }: SequenceUses): readonly Mistake[] {
     .filter(({ name, ...rest }) => /\$\{.+\}/.test(name) && !('kind' in rest && /resources|repeat/.test(rest.kind)))
     .map(({ name }) => ({
       sequence,
-      ...(name === sequence.name ? { keys: ['name'] } : { fragment: name }),
-      message: `names are not templates, so all values would share one row "${name}" in the report; write a fixed name, such as "${name.replaceAll('${', '{')}", or for a row each, a step with "if" for each value`,
+      step: sequence.steps.find((each) => each.name === name),
+      ...(sequence.groups?.some((each) => each.name === name) ? { fragment: name } : { keys: ['name'] }),
+      message: `names are not templates, so all values would share one row "${name}" in the report; write a fixed name, such as "${name.replace(/\$+\{/g, '{')}", or for a row each, a step with "if" for each value`,
     }));
+}
+
+/** These fields are read before the run, so a `${...}` in them would stay text. */
+function templatesInFixedFields({ sequence }: SequenceUses): readonly Mistake[] {
+  return sequence.steps.flatMap((step) => {
+    const parts = sentFields(step).map(({ contentType }) => ({ contentType }));
+    return [...parts, ...step.extract, ...step.assertions]
+      .flatMap((each) => Object.entries<unknown>(each))
+      .filter(([key, text]) => /^(?:contentType|attribute|header|cookie)$/.test(key) && String(text).includes('${'))
+      .map(([key, text]) => ({
+        sequence,
+        step,
+        fragment: String(text),
+        message: `"${key}" takes no variables; write a fixed value, or a step with "if" for each`,
+      }));
+  });
 }
 
 function impossibleValues({ sequence, all }: SequenceUses): readonly Mistake[] {

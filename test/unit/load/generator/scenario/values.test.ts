@@ -28,26 +28,25 @@ it('"each" repeats a name, and sends nothing if its value is no list', () => {
 });
 
 it.each<[object, string[]]>([
-  [{ queryParams: { a: '${user}', id: '${ids}' } }, ['"send" sends the list ${ids}']],
+  [{ queryParams: { a: '${user}', id: '${ids}' } }, ['would send the list ${ids}']],
   [{ multipart: [{ name: 'id', value: '${ids + ids}' }] }, ['the list ${ids + ids}']],
   [{ form: { id: '${ids}' } }, ['the list ${ids}']],
   [{ path: '/${next == null ? "" : next}/${ids.join(",")}', json: ['${ids}', '${next}'] }, []],
   [{ form: { a: { each: '${ids}' }, b: '${toJson(ids)}', c: '{"next": ${next}}' } }, []],
-])('a run warns of the lists that it sent as text: %j', (keys, expected) => {
-  const { warnings = [], totals } = runFlow({ steps: [extracting, sending(keys)] }, answer).report();
-  expect(totals).toMatchObject({ requests: 2, failedRequests: 0 });
-  expect(warnings).toEqual(expected.map((part): unknown => expect.stringContaining(part)));
+])('a list that would be sent as text fails its step: %j', (keys, expected) => {
+  const { paths, steps } = runFlow({ steps: [extracting, sending(keys)] }, answer);
+  expect(paths).toHaveLength(2 - expected.length);
+  expect([...steps.errorReasons.values()]).toEqual(expected.map((part): unknown => expect.stringContaining(part)));
 });
 
 it.each([
-  [{}, 2],
+  [{}, 1],
   [{ ids: null }, 1],
   [{ ids: 'none', NEXT: 'none' }, 0],
-])('a run warns only of the general headers that a step sends: %j', (headers, count) => {
+])('so does one in a general header, if the step sends that: %j', (headers, count) => {
   const steps = [extracting, sending({ headers, json: ['${ids}', '${next}'] })];
   const config = { customHeaders: { Ids: '${ids}', Next: '${all}' } };
-  const { findings = [] } = runFlow({ steps }, answer, { config }).report();
-  expect(findings.filter(({ code }) => code.endsWith('_sent_as_text'))).toHaveLength(count);
+  expect(runFlow({ steps }, answer, { config }).steps.failed).toBe(count);
 });
 
 it('the elements of a secret list are secrets', () => {

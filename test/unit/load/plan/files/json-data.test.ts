@@ -77,7 +77,7 @@ it('a large file of JSON Lines works like a small one', () => {
     return checkLargeFiles({ ...plan, largeFiles: [{ ...plan.largeFiles![0]!, location }] }, text, 'plan', files);
   };
   expect(bodiesOf(large('${order}'))).toEqual(rows);
-  expect(() => large('${order.a_b}')).toThrow(/^plan:11:8 data\.order: row 2 of a\.jsonl has no field/);
+  expect(() => large('v${order.a_b}')).toThrow(/^plan:11:8 data\.order: row 2 of a\.jsonl has no field/);
 });
 
 it.each([

@@ -15,7 +15,7 @@ import type { ResponseChecker } from '../../scenario/response/response-checker.t
 import type { BinRecorder } from './bin-recorder.ts';
 import type { ExamplePicker } from './example-picker.ts';
 import { owesFirstEvent } from '../stream/first-events.ts';
-import { followRedirect, maxRedirects } from '../../http/redirect.ts';
+import { followRedirect, maxRedirects, type Trust } from '../../http/redirect.ts';
 import { withCookies } from './request-headers.ts';
 import type { ThresholdWatch } from './threshold-watch.ts';
 import { TimedStep } from './timed-step.ts';
@@ -47,7 +47,7 @@ export interface ResponseReader extends Partial<BodyReader> {
 }
 
 /** What all calls of a step have in common. */
-export interface CallOptions {
+export interface CallOptions extends Trust {
   readonly timeoutMs: number;
   /** The redirects that the step follows. Any other ends it. */
   readonly followedStatuses: readonly number[];
@@ -58,8 +58,6 @@ export interface CallOptions {
   readonly picker: ExamplePicker | null;
   /** Only plain requests have one. */
   readonly bins?: BinRecorder | undefined;
-  /** The origins that get the credentials of `auth` and `customHeaders`. */
-  readonly trusted: readonly (string | null)[];
   /** Whether the plan has `httpVersion`. Other plans do not count the versions of their responses. */
   readonly countsVersions: boolean;
 }
@@ -224,7 +222,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     const [location] = response.headers('location');
     const { use } = this.#request.origin;
     const originOf = (url: URL): HttpRequest['origin'] => this.#client.origin(url, true, use);
-    return followRedirect(this.#request, response.status, location, originOf, this.#options.trusted);
+    return followRedirect(this.#request, response.status, location, originOf, this.#options);
   }
 
   #redirect(next: HttpRequest, nowMs: number): void {

@@ -7,6 +7,7 @@ import { ExamplePicker, type ExampleSource } from './example-picker.ts';
 import { ThresholdWatch } from './threshold-watch.ts';
 import { withTraceparent } from './traceparent.ts';
 import { requestOf, trustedOrigins } from '../../../plan/steps.ts';
+import { isCredential } from '../../../syntax/values/headers.ts';
 
 /** Sends the request of a step, records it, and ends the step. */
 export type SendRequest = (context: StepContext, request: HttpRequest, reader: ResponseReader | null) => void;
@@ -39,6 +40,9 @@ export class RequestSender {
       ...given,
       picker: this.#examples && new ExamplePicker(this.#examples),
       trusted: trustedOrigins(this.#plan),
+      credentials: [...this.#plan.headers, ...(requestOf(step)?.headers ?? [])]
+        .filter(isCredential)
+        .map(({ name }) => name),
       countsVersions: this.#plan.httpVersion !== undefined && step.kind === 'request',
     };
     const isTraced =

@@ -16,11 +16,11 @@ import type { Random } from '../../scenario/values/random.ts';
 import { compileBody, type RequestBody } from './request-body.ts';
 import { compileHeaders } from './request-headers.ts';
 import { compileMethod } from './request-method.ts';
-import { credentialHeader } from '../../../syntax/values/headers.ts';
 import { hasVariableMethod } from '../../../syntax/values/methods.ts';
 import { compileTarget, namesOrigin, type Target } from './target.ts';
 import type { OriginOf } from '../../http/origin.ts';
 import { checkLength, maxTextLength, type Variables } from '../../scenario/values/variables.ts';
+import { isCredential } from '../../../syntax/values/headers.ts';
 
 /** The request of a step. A request without variables is rendered only once, when the plan is compiled. */
 export class RequestTemplate {
@@ -63,9 +63,8 @@ export class RequestTemplate {
     const sentNames = new Set(generalHeaders(plan, step).map(({ name }) => name));
     const sentHeaders = plan.headers.filter(({ name }) => sentNames.has(name));
     this.#trusted = trustedOrigins(plan);
-    this.#credentials = this.#headers.filter(
-      ({ name }) => sentNames.has(name) && credentialHeader.test(name.toLowerCase()),
-    );
+    const credentials = sentHeaders.filter(isCredential).map(({ name }) => name);
+    this.#credentials = this.#headers.filter(({ name }) => credentials.includes(name));
     this.#namesOrigin = this.#credentials.length > 0 && namesOrigin(plan, request.path);
     this.#textValues = textValuesAt(step, sentHeaders);
     const isFixed = this.#target.isFixed && this.#body?.isFixed !== false && this.#headers.every(isRendered);

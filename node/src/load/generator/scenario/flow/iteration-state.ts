@@ -68,6 +68,8 @@ export interface IterationState {
     actionsInARow: number;
     /** Whether one of its steps was still waiting for a response when the run ended. */
     isUnanswered: boolean;
+    /** Whether it has gone on after a failed step. */
+    hasContinued: boolean;
   };
   /** The starts of the steps that a `since` names, by row. Null until there is one. */
   starts: Map<number, StepStart> | null;

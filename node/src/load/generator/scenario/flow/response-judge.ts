@@ -21,13 +21,14 @@ export class ResponseJudge {
   holds = false;
   unmet = '';
   retryAfterMs: number | null = null;
+  /** Whether any round of the current step has run its extractions. */
+  hasExtracted = false;
   /** The resources of the latest response, if the step loads them. */
   resources: ResourceQueue | null = null;
   readonly #context: StepContext;
   readonly #host: FlowHost;
   #step!: CompiledStep;
   #round = 1;
-  #hasExtracted = false;
   /** What `readInBackground` has found, until `judge` takes it. */
   #read: TimedCheck | null = null;
 
@@ -39,7 +40,7 @@ export class ResponseJudge {
   beginAttempt(step: CompiledStep, round: number): void {
     this.#step = step;
     this.#round = round;
-    if (round === 1) this.#hasExtracted = false;
+    if (round === 1) this.hasExtracted = false;
     this.holds = false;
     this.unmet = '';
     this.retryAfterMs = this.resources = null;
@@ -61,7 +62,7 @@ export class ResponseJudge {
       ...arrived,
       source: reading!.source,
       scenario,
-      followsExtraction: this.#hasExtracted,
+      followsExtraction: this.hasExtracted,
       expectedUs: () => reading!.cost.expectedUs(arrived.response.body.length),
       variables: this.#context.variables,
       sink: records && this.#context.metricSink(),
@@ -81,7 +82,7 @@ export class ResponseJudge {
     if (byStatus !== null) this.#noteFailure(response);
     if (checker.isEmpty && extractor.isEmpty && (cache ?? repeat ?? records ?? resources) === null) return byStatus;
     const view = new ResponseView(response, responseMs, variables, chain);
-    view.followsExtraction = this.#hasExtracted;
+    view.followsExtraction = this.hasExtracted;
     return this.#judgeContent(view, byStatus, chain, nowMs);
   }
 
@@ -99,7 +100,7 @@ export class ResponseJudge {
     if (findings.cut !== null) this.#context.recorder?.count(findings.cut);
     this.holds = findings.until === true;
     const { failedAssertions, missing, problem } = findings;
-    this.#hasExtracted ||= missing !== null;
+    this.hasExtracted ||= missing !== null;
     try {
       if (failedAssertions !== null) checker.count(failedAssertions, view, this.#context, read !== null);
       if (problem !== null) return this.#breakOff(problem, byStatus);

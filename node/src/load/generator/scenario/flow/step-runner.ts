@@ -261,6 +261,11 @@ export abstract class StepRunner implements StepContext {
     this.#tallyBegun();
   }
 
+  /** Keeps the steps after a failed one from using the values of its earlier rounds or iterations. */
+  protected unsetExtracted({ extractor }: CompiledStep): void {
+    if (!this.#judge.hasExtracted) extractor.unsetAll(this.variables);
+  }
+
   /** Forgets a step that waits for its next attempt. */
   protected dropStep(): void {
     this.step = this.#fetched = null;

@@ -81,6 +81,8 @@ export class Strand extends BlockRunner implements EffectHost {
     if (failure !== null) {
       const thinkMs = skippedThinkMs([step], this);
       if (!step.continuesOnFailure) return this.fail(failure, thinkMs, nowMs);
+      this.iteration.progress.hasContinued = true;
+      this.unsetExtracted(step);
       this.decided({ type: 'continued', row: step.row });
       return this.#pause(thinkMs, nowMs);
     }

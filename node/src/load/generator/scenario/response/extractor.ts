@@ -30,7 +30,11 @@ export class Extractor {
   readonly neededHeaders: readonly string[];
   readonly #extractions: readonly { readonly name: string; readonly keep: boolean | undefined; readonly find: Find }[];
 
+  /** The variables that a miss unsets. */
+  readonly #perishable: readonly string[];
+
   constructor(extractions: readonly Extraction[]) {
+    this.#perishable = extractions.filter((each) => each.default === undefined && !each.keep).map(({ name }) => name);
     this.needsBody = extractions.some(({ type }) => bodyTypes.includes(type));
     this.neededHeaders = extractions.flatMap((each) =>
       each.type === 'header' ? [each.header] : each.type === 'cookie' ? ['set-cookie'] : [],
@@ -49,6 +53,11 @@ export class Extractor {
   /** Whether the step extracts the Location header, and therefore needs the redirect response itself. */
   get takesLocation(): boolean {
     return this.neededHeaders.some((name) => name.toLowerCase() === 'location');
+  }
+
+  /** Unsets the variables that have neither a `default` nor `keep`, as if the response had none of their values. */
+  unsetAll(variables: Variables): void {
+    for (const name of this.#perishable) variables.unset(name);
   }
 
   /**

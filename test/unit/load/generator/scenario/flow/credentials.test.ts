@@ -32,6 +32,19 @@ describe('credentials', () => {
     expect(lastSent(steps, { credentialOrigins: [other] }, data)).toEqual(['general', 'blue', 'of-auth']);
   });
 
+  it.each<[string, string, boolean]>([
+    ['api_key', 'general', false],
+    ['accessKey', 'general', false],
+    ['X-Jwt', 'general', false],
+    ['X-Who', 'Bearer general', false],
+    ['X-Who', '${has(env.PW) ? "general" : "general"}', false],
+    ['Idempotency-Key', 'general', true],
+    ['X-Author', 'general', true],
+  ])('are known by their name or their value: %s: %s', (name, value, isSent) => {
+    for (const steps of [[get('/', link), get('${url}')], [get('/moved')]])
+      expect(lastSent(steps, { customHeaders: { [name]: value } })).toEqual(isSent ? ['general'] : []);
+  });
+
   it('of the step itself are always sent', () => {
     const request = { path: '${url}', headers: { 'x-api-key': 'own' } };
     expect(lastSent([get('/', link), { request }])).toEqual(['blue', 'own']);
@@ -126,4 +139,17 @@ describe('--base-url', () => {
     const files = { 'part.yaml': btoa(JSON.stringify([get('https://shop.example/a')])) };
     expect(() => applyOverrides(text, { baseUrl }, files)).toThrow('--base-url cannot move scenarios[0].steps[0]');
   });
+});
+
+it.each<[object, object[]]>([
+  [{ variables: { m: { u: 'https://shop.example/a' } } }, [get('${m.u}')]],
+  [{ variables: { all: ['https://shop.example/a'] } }, [get('${p}', { forEach: { in: 'all', as: 'p' } })]],
+  [{}, [{ set: { u: 'https://shop.example/a' } }, get('${u}')]],
+  [{ data: { row: { rows: [{ u: 'https://shop.example/a' }] } } }, [get('${row.u}')]],
+])('--base-url refuses an address that a value keeps at the old origin: %j', (more, steps) => {
+  const move = (text: string) => () => applyOverrides(text, { baseUrl: 'https://staging.example' });
+  const text = textOf(steps, {}, more);
+  expect(move(text)).toThrow(/--base-url cannot move .* write only paths/);
+  expect(move(text.replace('https://shop.example/a"', '/a"'))).not.toThrow();
+  expect(move(text.replace('"path":"${', '"path":"/?next=${'))).not.toThrow();
 });

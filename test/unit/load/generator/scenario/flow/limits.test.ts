@@ -121,19 +121,21 @@ describe('null', () => {
   });
 });
 
-it('a list that only the run reveals fails a step that would send it as one text', () => {
-  const run = (value: unknown) =>
-    runFlow(
-      {
-        steps: [
-          get('/', { extract: [{ type: 'jsonPath', name: 'ids', jsonPath: '$.ids' }] }),
-          { request: { path: '/a', queryParams: { id: value } } },
-        ],
-      },
-      () => ({ body: '{"ids":[4,5]}' }),
-    );
-  const { paths, steps } = run('${ids}');
-  expect(paths).toEqual(['/']);
-  expect(steps.errorReasons.get('template_error')).toContain("write { each: '${ids}' }");
-  expect(run({ each: '${ids}' }).paths).toEqual(['/', '/a?id=4&id=5']);
+it.each([
+  [{}, ['/pay/7']],
+  [{ keep: true }, ['/pay/7', '/pay/7']],
+])('a failed step that the iteration survives leaves no value of an earlier round: %j', (more, paid) => {
+  const order = get('/${p}', {
+    onFailure: 'continue',
+    extract: [{ type: 'regex', name: 'id', regex: '\\d+', ...more }],
+  });
+  const { paths } = runFlow(
+    {
+      steps: [
+        { forEach: { in: '["ok", "fail"]', as: 'p' }, steps: [order, get('/pay/${id}', { if: 'has(vars.id)' })] },
+      ],
+    },
+    (path) => (path === '/fail' ? { status: 500 } : { body: '7' }),
+  );
+  expect(paths.filter((path) => path.startsWith('/pay'))).toEqual(paid);
 });

@@ -16,6 +16,7 @@ interface Shop {
   /** Whether users log in with `onStart`, or with a cached step. */
   readonly login: 'onStart' | 'cache';
   readonly thinkMs?: number;
+  readonly onFailure?: string;
   /** The number of unique accounts, if the users need one. */
   readonly accounts?: number;
   /** Sessions and accounts are numbered from 0. */
@@ -24,11 +25,13 @@ interface Shop {
 }
 
 /** Runs users that log in and visit a page. Returns what the shop has seen. */
-function visit({ load, seconds, login, thinkMs, accounts, page, accepts = () => true }: Shop) {
+function visit({ load, seconds, login, thinkMs, onFailure, accounts, page, accepts = () => true }: Shop) {
   const visits: { readonly session: number; readonly atMs: number; readonly endMs: number }[] = [];
   let [logins, refused, latestMs] = [0, 0, 0];
   const logIn = get(accounts ? '/in/${account.id}' : '/in/0', login === 'cache' ? { cache: { ttl: '1h' } } : {});
-  const steps = thinkMs ? [get('/page', { thinkTime: `${thinkMs}ms` }), get('/next')] : [get('/page')];
+  const steps = thinkMs
+    ? [get('/page', { thinkTime: `${thinkMs}ms`, onFailure }), get('/next')]
+    : [get('/page', { onFailure })];
   const rows = Array.from({ length: accounts ?? 0 }, (_, id) => ({ id }));
   const plan = planOf(
     JSON.stringify({
@@ -163,6 +166,7 @@ describe('among virtual users', () => {
       login,
       seconds: 40,
       thinkMs: random.pick([0, 200]),
+      ...(seed % 3 === 0 && { onFailure: 'continue' }),
       page: (session, atMs) =>
         session % instances === 0 && atMs >= brokenFromMs
           ? { status: 500, ms: 1 }
