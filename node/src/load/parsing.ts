@@ -18,5 +18,8 @@ export { summarizeFile } from './validate/summarize-file.ts';
 export { describeLoad } from './plan/describe-load.ts';
 export { describeLoadAndLength, describePlan } from './validate/describe-plan.ts';
 
+// `tutti import` sends a recorded text as it is, even if it looks like a placeholder.
+export { withEscapedPlaceholders } from './validate/mistakes/placeholders.ts';
+
 // `tutti import` reads a page as the extractions of a plan do.
 export { HtmlDocument, type HtmlElement } from './generator/scenario/response/html/html-document.ts';

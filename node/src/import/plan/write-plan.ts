@@ -1,4 +1,16 @@
-import { Document, isMap, isScalar, isSeq, type Node, Scalar, type ScalarTag, visit, YAMLMap, YAMLSeq } from 'yaml';
+import {
+  Document,
+  isMap,
+  isPair,
+  isScalar,
+  isSeq,
+  type Node,
+  Scalar,
+  type ScalarTag,
+  visit,
+  YAMLMap,
+  YAMLSeq,
+} from 'yaml';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { planLimits } from '../../load/plan/limits.ts';
 import { scanTemplate } from '../../load/syntax/template.ts';
@@ -18,6 +30,7 @@ import {
   stepsOf,
 } from './draft-plan.ts';
 import { credentialOriginsOf, ownHeaders, sharedAuth, sharedHeaders, type SharedRequest } from './shared-headers.ts';
+import { withEscapedPlaceholders } from '../../load/validate/mistakes/placeholders.ts';
 
 /** Writes a JSON number with all its digits, or the variable that replaces the number, without quotes. */
 const unquoted: ScalarTag = {
@@ -165,6 +178,7 @@ class StepWriter {
     step.baseName ??= shortName(step.name);
     step.name = shared.names.unique(shortName(step.name));
     for (const name of step.setBefore.keys()) shared.variables.add(name);
+    const action = withTextAsRecorded(this.#node(this.#action(step, shared)) as YAMLMap, shared.variables);
     const extract = step.extract.map(({ value, comment, isConditional = false }) =>
       commented(this.#inline(shared.variables.has(value.name!) ? { ...value, keep: isConditional } : value), comment),
     );
@@ -172,7 +186,7 @@ class StepWriter {
       shared.variables.add(name);
     const node = this.#node({
       name: step.name,
-      ...this.#action(step, shared),
+      ...Object.fromEntries(action.items.map(({ key, value }) => [String(key), value])),
       extract: unlessEmpty(extract),
       assertions: unlessEmpty([...status, ...(step.assertions ?? [])].map((each) => this.#inline(each))),
       ...step.keys,
@@ -209,6 +223,21 @@ class StepWriter {
   #inline(value: object): Node {
     return this.#document.createNode(value, { flow: true });
   }
+}
+
+const placesOfKeys = { path: 'path', queryParams: 'query', headers: 'header' } as const;
+
+/** Escapes the recorded texts of a step that look like the placeholders of other tools, such as `{{id}}`. */
+function withTextAsRecorded(action: YAMLMap, variables: ReadonlySet<string>): YAMLMap {
+  visit(action, {
+    Scalar(role, node, above) {
+      if (role === 'key' || typeof node.value !== 'string') return;
+      const key = String(above.filter(isPair)[1]?.key);
+      const place = Object.entries(placesOfKeys).find(([name]) => name === key)?.[1] ?? 'body';
+      node.value = withEscapedPlaceholders(node.value, place, variables);
+    },
+  });
+  return action;
 }
 
 const hasSets = ({ setBefore, setAfter }: DraftStep): boolean => setBefore.size + setAfter.size > 0;

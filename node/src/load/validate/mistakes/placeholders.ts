@@ -12,7 +12,7 @@ import { environmentAdvice, ourExpressionFor } from '../../plan/text.ts';
 import type { Plan, Scenario, Step } from '../../plan/plan.ts';
 import { isCredentialName } from '../../secrets/traffic-mask.ts';
 import type { Mistake } from '../../plan/mistake.ts';
-import { sampleText, scanTemplate } from '../../syntax/template.ts';
+import { sampleText, scanTemplate, builtinVariables, placeholdersOf } from '../../syntax/template.ts';
 
 /** `graphql` is a body whose own variables look like `$name`. A value of `auth` counts as one of a `query`. */
 type Place = 'path' | 'query' | 'header' | 'body' | 'graphql';
@@ -113,21 +113,57 @@ function mistakesIn(
   const mistakes = new Map<string, Mistake>();
   for (const field of fields.filter(isSent).filter(({ place }) => place !== 'name')) {
     const place = placeOf(field.place, field.value);
-    // An expression is the way to send such a text, so only the text around the expressions counts.
-    const text = sampleText(scanTemplate(field.value).parts, '\0');
-    for (const { pattern, isClear } of syntaxes.filter(({ places }) => places.includes(place)))
-      for (const match of text.matchAll(pattern)) {
-        if (mistakes.size === planLimits.problems) return [...mistakes.values()];
-        const { 0: fragment, 1: name = '' } = match;
-        // A body that has both spellings, as a Cypher query with its parameters does, means both.
-        const isMeant = isKeyOfJson(match) || (place === 'body' && field.placeholders.includes(name));
-        if (!(find(name) === undefined ? isClear?.(match, place) : !isMeant)) continue;
-        const asText = `(for the text, write \${'${fragment}'})`;
-        const message = `"${sender}" sends the text ${fragment} ${asText}; ${remedyFor(match, place, find)}`;
-        mistakes.set(fragment, { ...where, fragment, message });
-      }
+    for (const match of placeholdersIn(field.value, place, find)) {
+      if (mistakes.size === planLimits.problems) return [...mistakes.values()];
+      const [fragment] = match;
+      const message = `"${sender}" sends the text ${fragment} (for the text, write ${asText(fragment)}); ${remedyFor(match, place, find)}`;
+      mistakes.set(fragment, { ...where, fragment, message });
+    }
   }
   return [...mistakes.values()];
+}
+
+const asText = (placeholder: string): string => `\${'${placeholder}'}`;
+
+/** Returns a template that sends the same as this one, and is not refused for what looks like a placeholder. */
+export function withEscapedPlaceholders(template: string, place: SentPlace, variables: ReadonlySet<string>): string {
+  const find: FindVariable = (name) =>
+    name !== 'user' && (variables.has(name) || builtinVariables.some((each) => each === name)) ? name : undefined;
+  const found = new Map(
+    [...placeholdersIn(template, placeOf(place, template), find)].map((each) => [each.index, each[0]]),
+  );
+  if (found.size === 0) return template;
+  let offset = 0;
+  const parts = scanTemplate(template).parts.map((part) => {
+    const start = offset;
+    offset += typeof part === 'string' ? part.length : 1;
+    if (typeof part !== 'string') return `\${${part.variable}}`;
+    let [text, at] = ['', 0];
+    const literal = (end?: number): string => part.slice(at, end).replaceAll('${', '$$${');
+    for (const [index, fragment] of [...found].sort(([one], [other]) => one - other)) {
+      // After a dollar sign, the expression would read as `$${`.
+      if (index < start + at || index >= offset || part[index - start - 1] === '$') continue;
+      text += literal(index - start) + asText(fragment);
+      at = index - start + fragment.length;
+    }
+    return text + literal();
+  });
+  return parts.join('');
+}
+
+/** Finds the placeholders in the text around the `${...}` of a template, each of which counts as one character. */
+function* placeholdersIn(template: string, place: Place, find: FindVariable): Generator<RegExpExecArray> {
+  const { parts } = scanTemplate(template);
+  const text = sampleText(parts, '\0');
+  for (const { pattern, isClear } of syntaxes.filter(({ places }) => places.includes(place)))
+    for (const match of text.matchAll(pattern)) {
+      const name = match[1]!;
+      if (find(name) === undefined) {
+        if (isClear?.(match, place) === true) yield match;
+      }
+      // A body that has both spellings, as a Cypher query with its parameters does, means both.
+      else if (!isKeyOfJson(match) && !(place === 'body' && placeholdersOf(parts).includes(name))) yield match;
+    }
 }
 
 /** JSON Schema and MongoDB have keys such as `"$id"`. */

@@ -3,12 +3,11 @@ import { maxRandomLength } from '../../syntax/expression/functions.ts';
 import { sharedVariables } from '../../plan/flow.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { callsOf, functionNames, termsOf } from '../../syntax/expression-text.ts';
-import { generalFields, readsOf } from '../../plan/steps.ts';
+import { generalFields, readsOf, sentFields } from '../../plan/steps.ts';
 import { builtinVariables } from '../../syntax/template.ts';
 import { type SequenceUses, type Use } from '../variable-uses.ts';
 import { type Mistake, placeOfTable } from '../../plan/mistake.ts';
 import { TableRows } from '../../plan/rows.ts';
-import { sentFields } from '../../plan/template/fields.ts';
 
 /** Finds variables that have another value than the plan suggests, and values that cannot be built. */
 export function variableMistakes(plan: Plan, uses: readonly SequenceUses[]): readonly Mistake[] {
