@@ -37,6 +37,10 @@ export const corrections: readonly Correction[] = [
     avoid: ({ teardown, ...plan }) => (teardown && !plan.setup ? { ...plan, teardown } : plan),
   },
   {
+    reason: 'a header with a secret stays with its origin',
+    avoid: (plan) => withSteps(plan, ({ request }) => request && (request.path = request.path.replace('-away', ''))),
+  },
+  {
     reason: 'null takes the default of an extraction',
     avoid: (plan) =>
       withSteps(plan, ({ extract: [first] = [] }) => first?.jsonPath === '$.none' && (first.jsonPath = '$.token')),

@@ -270,7 +270,7 @@ export class Strand {
     for (
       let built: Built | null = this.#build(step.request!);
       built !== null;
-      built = redirected(step, built, chain.at(-1)!.answer, 'credentialOrigins' in this.#iteration.plan.config)
+      built = redirected(step, built, chain.at(-1)!.answer, this.#iteration.plan.config)
     )
       chain.push(this.#expect(built, timeoutMs));
     attempts.push({ step, chain, hasFailed: !succeeds(step, chain.at(-1)!.answer, this.lookup) });

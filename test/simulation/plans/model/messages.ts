@@ -1,5 +1,14 @@
 // docs/reference/requests.md: what a step sends, and what it reads from the response.
-import { Plain, type Assertion, type Auth, type Extraction, type Fields, type Request, type Step } from '../plan.ts';
+import {
+  Plain,
+  type Assertion,
+  type Auth,
+  type Extraction,
+  type Fields,
+  type Request,
+  type Step,
+  type Plan,
+} from '../plan.ts';
 import type { Answer, Message } from '../target.ts';
 import { attempt, compute, Failure, holds, render, type Lookup } from './expressions.ts';
 import { fromJson, jsonOf, scalar, textOf, type Value } from './values.ts';
@@ -87,15 +96,19 @@ export function redirected(
   step: Step,
   sent: Built,
   { status, headers: { location } }: Answer,
-  trustsAway: boolean,
+  config: Plan['config'],
 ): Built | null {
   const checksRedirects = [301, 302, 303, 307, 308].some((each) => expectsStatus(step, each));
   if (location === undefined || step.followRedirects === false || checksRedirects) return null;
   const isAway = !location.startsWith('/');
   const becomesGet = status === 303 || (sent.method === 'POST' && (status === 301 || status === 302));
+  const hasSecret = (name: string): boolean =>
+    Object.entries({ ...config.customHeaders, ...step.request!.headers }).some(
+      ([key, value]) => key.toLowerCase() === name && /\b(?:env|secret)\./.test(String(value)),
+    );
   const isKept = (name: string): boolean =>
     !(becomesGet && name === 'content-type') &&
-    !(isAway && !trustsAway && /auth|cookie|token|secret|session|password|credential|key$/.test(name));
+    !(isAway && !('credentialOrigins' in config) && (/auth|cookie|key$/.test(name) || hasSecret(name)));
   const headers = Object.fromEntries(Object.entries(sent.headers).filter(([name]) => isKept(name)));
   const path = location.slice(location.lastIndexOf('/'));
   return { ...sent, isAway, path, query: [], headers, ...(becomesGet && { method: 'GET', body: '' }) };
