@@ -20,8 +20,16 @@ const post = (path: string, more = ''): string => `{request: {method: POST, path
 /** Returns the steps that send all values of a source to every place. */
 function stepsOf({ source, cases }: Row): string {
   const templates = cases.map(({ variable }) => `\${${variable}}`);
-  // A step fails if it would send null as text, unless it asks for that word.
-  const texts = cases.map((each, at) => (each.value === null ? `\${toJson(${each.variable})}` : templates[at]!));
+  // A step fails if it would send null or a list as text, unless it asks for JSON.
+  const texts = cases.map(({ value, variable }, at) =>
+    value === null || Array.isArray(value) ? `\${toJson(${variable})}` : templates[at]!,
+  );
+  // A column with the text True needs its quotes in JSON.
+  const bare = cases.map(({ value }, at) =>
+    ['row', 'json', 'csv'].includes(source) && (value === 'True' || value === 'TRUE')
+      ? `'${templates[at]!}'`
+      : templates[at]!,
+  );
   const fields = (prefix = ''): string => cases.map(({ name }, at) => `${prefix}${name}: '${texts[at]!}'`).join();
   const { variable: flag, value } = cases.find(({ unquoted }) => unquoted === true)!;
   return `
@@ -39,7 +47,7 @@ function stepsOf({ source, cases }: Row): string {
       quoted: ${JSON.stringify(templates)}
       inText: ${JSON.stringify(templates.map((each) => `(${each})`))}
       computed: \${[${cases.map(({ variable }) => variable).join()}]}
-      unquoted:${templates.map((each) => `\n        - ${each}`).join('')}
+      unquoted:${bare.map((each) => `\n        - ${each}`).join('')}
 `;
 }
 

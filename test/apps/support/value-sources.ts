@@ -30,21 +30,14 @@ const exact = [of('1.10', 1.1), of('1e3', 1000), of(digits, { digits })];
 const compound = [of('null', null), of('[1,"a"]', [1, 'a']), of('{"a":[]}', { a: [] })];
 const words = ['yes', 'off', 'tRue', '1_000', '2024-01-02'].map((word) => of(word, word));
 const spelled = [of('True', true), of('FALSE', false), of('.5', 0.5)];
-const codes = [
-  ['007', 7],
-  ['+49', 49],
-  ['0x1F', 31],
-  ['0o17', 15],
-  ['5.', 5],
-] as const;
+const codes = ['007', '+49', '0x1F', '0o17', '5.'].map((code) => of(code, code));
 
 const ofJson = [...simple, ...exact, ...compound];
-const ofVariables = [...spelled, ...simple, ...exact, ...words, ...codes.map(([code]) => of(code, code))];
-const ofRows = [...spelled, ...simple, ...exact, ...words, ...codes.map(([code, value]) => of(code, value))];
+const ofVariables = [...spelled, ...simple, ...exact, ...words, ...codes];
 const ofSet = [
   ...spelled.map(({ written, value }) => of(written, value, String(value))),
-  ...codes.map(([code, value]) => of(code, value, String(value))),
-  of(`+${digits}`, { digits }, digits),
+  ...codes,
+  of(`+${digits}`, `+${digits}`),
   of('~', null, 'null'),
   ...ofJson,
   ...words,
@@ -109,7 +102,7 @@ export const sources: Readonly<Record<string, Source>> = {
       include: `with: {${entries(cases, ({ name }) => `'\${${name.replace('copy', 'variable')}}'`)}}`,
     }),
   },
-  row: { cases: ofRows, prefix: 'rows.', supply: (cases) => ({ data: `rows: {rows: [{${entries(cases)}}]}` }) },
+  row: { cases: ofVariables, prefix: 'rows.', supply: (cases) => ({ data: `rows: {rows: [{${entries(cases)}}]}` }) },
   set: { cases: ofSet, supply: (cases) => ({ steps: [`{set: {${entries(cases)}}}`] }) },
   with: { cases: ofSet, supply: (cases) => ({ include: `with: {${entries(cases)}}` }) },
   start: { cases: ofSet, supply: (cases) => ({ scenario: `onStart: [{set: {${entries(cases)}}}]` }) },

@@ -4,10 +4,10 @@ import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
 import { checkFinished } from './checks.ts';
 import { planText, SimulatedCluster } from './simulated-cluster.ts';
 
-async function started(seed: number, thresholds: string, metrics = ''): Promise<SimulatedCluster> {
+async function started(seed: number, thresholds: string, recording = ''): Promise<SimulatedCluster> {
   const sim = new SimulatedCluster(seed, 3);
   await sim.untilFormed();
-  await sim.submit(`${planText(30, 12)}\nmetrics: { ${metrics} }\nthresholds: [${thresholds}]\n`);
+  await sim.submit(`${planText(30, 12)}${recording}\nthresholds: [${thresholds}]\n`);
   return sim;
 }
 
@@ -49,7 +49,7 @@ describe('the thresholds of a cluster', () => {
       const sim = await started(
         seed,
         '{ metric: total, expect: count > 0, from: 4s, to: 8s }, { metric: level, expect: last < 8, to: 8s }',
-        'total: { type: count }, level: { type: gauge }, wait: { type: time }',
+        '        record: { total: 1, level: 1, wait: 1 }\nmetrics: { total: { type: count }, level: { type: gauge }, wait: { type: time } }',
       );
       await sim.until(() => (sim.runMs() ?? 0) >= 5_000 + 170 * seed);
       sim.kill([...sim.nodes.keys()].find((id) => (id === sim.leader()!.id) === seed % 3 > 0)!);

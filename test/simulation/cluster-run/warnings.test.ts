@@ -8,14 +8,16 @@ import { planText, SimulatedCluster } from './simulated-cluster.ts';
 
 it("the reports of a cluster's run have the warnings of its plan, as text", async () => {
   const sim = new SimulatedCluster(1, 3);
-  await sim.submit(`${planText(50, 3)}\nprofiles: { '<img>': { unused: hunter2 } }\nvariables: { id: '\${uuid}' }\n`);
+  await sim.submit(
+    `${planText(50, 3)}      - { name: <img>, request: { method: POST, path: /, body: '["hunter2"]' } }\n`,
+  );
   expect(await sim.untilOver()).toBe(true);
   const { run, report } = checkFinished(sim);
-  expect(report.warnings).toEqual([expect.stringContaining('<img>'), expect.stringContaining('are not templates')]);
+  expect(report.warnings).toEqual([expect.stringMatching(/<img>.*Content-Type/)]);
   expect(JSON.stringify(report)).not.toContain('hunter2');
-  expect(renderReport(report, { color: false, width: 200 })).toContain(`warning: ${report.warnings![1]!}`);
+  expect(renderReport(report, { color: false, width: 200 })).toContain(`warning: ${report.warnings![0]!}`);
   for (const page of [renderHtml(report, { missing: 'it is not needed' }), renderMarkdown(report)]) {
-    expect(page).toContain('are not templates');
+    expect(page).toContain('Content-Type');
     expect(page.replaceAll(/`[^`]*`/g, '')).not.toContain('<img>');
   }
   // Another load has other warnings, which must not make it another plan.

@@ -82,6 +82,7 @@ it.each([
     'TARGET_URL= SEND_JSON=true LOAD_MODEL_TYPE=RampRps',
     /^TARGET_URL: required.*\nJSON_PAYLOAD: .*\nMIN_RPS: .*\nMAX_RPS: /,
   ],
+  ['TARGET_RPS=2', /^TARGET_RPS: has no effect/],
   ['TARGET_URL=shop.example:80 REQUEST_TYPE=GTE', /^TARGET_URL: invalid.*\nREQUEST_TYPE: must be one of GET/],
   [
     'CUSTOM_HEADERS=Accept:a,b SKIP_TLS_VERIFY=yes LOAD_MODEL_TYPE=Ramp',
@@ -96,7 +97,6 @@ it.each([
   [`${ramp} TEST_DURATION=soon`, 'TEST_DURATION'],
   ['NUM_CONCURRENT_TASKS=2.5', 'NUM_CONCURRENT_TASKS'],
   ['LOAD_MODEL_TYPE=Rps TARGET_RPS=many', 'TARGET_RPS'],
-  ['TARGET_RPS=2', 'TARGET_RPS'],
   ['RESOLVE_TARGET_ADDR=shop.example', 'RESOLVE_TARGET_ADDR'],
   ['POOL_IDLE_TIMEOUT_SECS=-1', 'POOL_IDLE_TIMEOUT_SECS'],
   [`${daily} PEAK_SUSTAIN_RATIO=0.9`, 'LOAD_MODEL_TYPE=DailyTraffic'],

@@ -268,7 +268,7 @@ it('a run has the file of an unnamed plan, and its warnings', async () => {
       return Promise.resolve({ ok: true, runId: 'run-1' });
     },
   } as unknown as LeaderContext;
-  const planText = minimal.replace('path: /', 'path: /$user');
+  const planText = minimal.replace('method: GET', "method: POST, body: '[1]'");
   await submitAsLeader(context, { planText, submissionId: 'one', fileName: 'plans/journey.yaml' }, 'run-1');
   const [{ plan }] = committed as [Extract<CommandBody, { kind: 'submitRun' }>];
   expect(plan.fileName).toBe('journey.yaml');

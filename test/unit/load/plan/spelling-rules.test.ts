@@ -66,7 +66,7 @@ it.each([
   ['True', sending('bool(v)'), 'GET /true'],
   ['True', guarded('["a"].exists(v, v == other)'), 'DELETE /'],
   ['.5', sending('v > user ? v * 2.0 + (v + 1) : 0.0'), 'GET /2.5'],
-  ['True', sending('[v]'), 'GET /[true]'],
+  ['True', sending('toJson([v])'), 'GET /[true]'],
   ['1.10', guarded('v != other'), 'DELETE /'],
   ['1', guarded('account.zip == "01234" || account.zip != "1234"'), 'DELETE /'],
   ['007', guarded('v == "007"'), 'DELETE /'],

@@ -1,9 +1,7 @@
 import { expect, it } from 'vitest';
 import { RowStock } from '../../../../../node/src/load/generator/engine/stock/row-stock.ts';
-import { planWarnings } from '../../../../../node/src/load/validate/warnings/plan-warnings.ts';
-import { planOf, problemsOf } from '../../plan/a-plan.ts';
+import { problemsOf, refusalsOf } from '../../plan/a-plan.ts';
 import { get, runFlow } from '../scenario/flow/run-flow.ts';
-import { textsOf } from '../../../../support/sent-warnings.ts';
 
 const rows = (count: number) => ({ rows: Array.from({ length: count }, (_, id) => ({ id })) });
 const next = { nextRow: 'item' };
@@ -73,7 +71,7 @@ it.each([
   ['give each a step of its own', textOf([{ ...next, ...send }])],
 ])('refuses a plan with: %s', (message, text) => expect(problemsOf(text)).toEqual([expect.stringContaining(message)]));
 
-it('counts further rows when it warns of too few', () => {
-  const warnings = textsOf(planWarnings(planOf(textOf([thrice], { strategy: 'unique' }))));
-  expect(warnings).toEqual([expect.stringContaining('has 5 rows, but "a" needs about 12')]);
+it('counts further rows when it refuses too few', () => {
+  const refusals = refusalsOf(textOf([thrice], { strategy: 'unique' }));
+  expect(refusals).toEqual([expect.stringContaining('has 5 rows, but "a" needs about 12')]);
 });

@@ -1,8 +1,6 @@
 import { expect, it } from 'vitest';
-import { planWarnings } from '../../../../../node/src/load/validate/warnings/plan-warnings.ts';
-import { planOf } from '../../plan/a-plan.ts';
+import { refusalsOf } from '../../plan/a-plan.ts';
 import { get, runFlow } from '../scenario/flow/run-flow.ts';
-import { textsOf } from '../../../../support/sent-warnings.ts';
 
 const upTo = (count: number): number[] => [...Array(count).keys()];
 const rows = (count: number) => ({ rows: upTo(count).map((id) => ({ id })) });
@@ -55,20 +53,16 @@ it('leaves each user its own row if there are as many rows as users', () => {
 });
 
 it.each([{ iterationsPerUser: 8 }, {}])('points to per: user if only onStart reads unique rows (%o)', (limit) => {
-  const warningsWith = (per: string) =>
-    textsOf(
-      planWarnings(
-        planOf(
-          JSON.stringify({
-            version: '1.0',
-            config: { baseUrl: 'http://127.0.0.1', duration: '1m' },
-            load: { ...twoUsers, ...limit },
-            data: { account: { ...rows(12), strategy: 'unique', per } },
-            scenarios: [{ name: 'member', onStart, steps: [get('/work')] }],
-          }),
-        ),
-      ),
+  const refusalsWith = (per: string) =>
+    refusalsOf(
+      JSON.stringify({
+        version: '1.0',
+        config: { baseUrl: 'http://127.0.0.1', duration: '1m' },
+        load: { ...twoUsers, ...limit },
+        data: { account: { ...rows(12), strategy: 'unique', per } },
+        scenarios: [{ name: 'member', onStart, steps: [get('/work')] }],
+      }),
     );
-  expect(warningsWith('iteration')).toEqual([expect.stringMatching(/set "account".*add "per: user"/)]);
-  expect(warningsWith('user')).toEqual([]);
+  expect(refusalsWith('iteration')).toEqual([expect.stringMatching(/set "account".*add "per: user"/)]);
+  expect(refusalsWith('user')).toEqual([]);
 });

@@ -56,7 +56,7 @@ describe('a JSON body', () => {
   flags: [true, null, {}]`);
     expect(typeOf(request)).toBe('application/json');
     expect(await request!.text()).toBe(
-      '{"id":8412345678901234567,"price":10.50,"code":16,"text":"10.50","flags":[true,null,{}]}',
+      '{"id":8412345678901234567,"price":10.50,"code":"0x10","text":"10.50","flags":[true,null,{}]}',
     );
   });
 

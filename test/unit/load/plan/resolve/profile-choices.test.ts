@@ -44,7 +44,7 @@ scenarios: [{ name: a, steps: [{ request: { method: GET, path: '/\${site.zip}' }
   test('give any of their parts to customHeaders', () => {
     const sent: string[] = [];
     const plan = planOf(`variables: { site: { tags: [a], owner: null, size: { max: 2 } } }
-config: { baseUrl: 'http://127.0.0.1', duration: 1s, customHeaders: { X-Site: '\${site.tags} \${toJson(site.owner)} \${site.size}' } }
+config: { baseUrl: 'http://127.0.0.1', duration: 1s, customHeaders: { X-Site: '\${toJson(site.tags)} \${toJson(site.owner)} \${site.size}' } }
 load: { model: rps, target: 1 }
 scenarios: [{ name: a, ${steps} }]`);
     runAgainst({ responseMs: (_atMs, request) => sent.push(request) }, plan);
