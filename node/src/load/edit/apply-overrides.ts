@@ -1,6 +1,6 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { noFiles, type PlanFiles } from '../plan/plan-files.ts';
-import { valueAt } from '../plan/raw-values.ts';
+import { entriesAt, valueAt } from '../plan/raw-values.ts';
 import type { PlanProblem } from '../plan/plan.ts';
 import {
   assignmentOf,
@@ -50,6 +50,7 @@ export function applyOverrides(
   changesOf(readable.document, overrides).forEach(apply);
   // The profile and the variables decide what the old origin is.
   if (overrides.baseUrl !== undefined) baseUrlChanges(text, overrides.baseUrl, files).forEach(apply);
+  declarationsFor(readable.text, text).forEach(apply);
   const locate = (problem: PlanProblem): PlanProblem => {
     let offset = new LineIndex(text).starts[problem.line - 1]! + problem.column - 1;
     for (const { start, end, text: written, option, path } of edits) {
@@ -68,8 +69,26 @@ export function applyOverrides(
 
 /** Sets a key in a text from `applyOverrides`, or removes it if there is no value. Throws SETTINGS_INVALID. */
 export function withValue(text: string, path: Path, value?: Change['value']): string {
-  const edit = editFor(text, { option: fieldOf(path), path, value });
+  const changed = withChange(text, { option: fieldOf(path), path, value });
+  return declarationsFor(text, changed).reduce(withChange, changed);
+}
+
+function withChange(text: string, change: Change): string {
+  const edit = editFor(text, change);
   return edit === null ? text : edited(text, edit);
+}
+
+/** Declares the variables of profiles whose last use an edit has replaced, so that they are not refused as typos. */
+function declarationsFor(before: string, after: string): readonly Change[] {
+  if (before === after || !after.includes('profiles')) return [];
+  const root = editable(after)?.document.value;
+  const namesIn = (text: string): ReadonlySet<string> =>
+    new Set((text.match(/\$\{[^}]*/g) ?? []).flatMap((expression) => expression.split(/\W+/)));
+  const [used, left] = [namesIn(before), namesIn(after)];
+  const ofProfiles = entriesAt(root, 'profiles').flatMap(([, values]) => Object.keys(values ?? {}));
+  return [...new Set(ofProfiles)]
+    .filter((name) => used.has(name) && !left.has(name) && valueAt(root, ['variables', name]) === undefined)
+    .map((name) => ({ option: `the variable ${name}`, path: ['variables', name], value: 'null', isBare: true }));
 }
 
 function checkVariables(

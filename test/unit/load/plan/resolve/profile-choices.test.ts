@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { applyOverrides } from '../../../../../node/src/load/edit/apply-overrides.ts';
+import { applyOverrides, withValue } from '../../../../../node/src/load/edit/apply-overrides.ts';
 import { withRaisedLoad } from '../../../../../node/src/load/edit/raised-load.ts';
 import { planFor } from '../../../../../node/src/load/edit/search-plan.ts';
 import { filesNamedIn } from '../../../../../node/src/load/plan/files/named-files.ts';
 import { parsePlan } from '../../../../../node/src/load/plan/parse.ts';
 import { maskPlan } from '../../../../../node/src/load/secrets/mask-plan.ts';
 import { runAgainst } from '../../generator/simulated-site.ts';
-import { planOf, problemsOf } from '../a-plan.ts';
+import { planOf, problemsOf, refusalsOf } from '../a-plan.ts';
 import type { LineCurve } from '../../../../../node/src/load/plan/plan.ts';
 
 const head = "version: '1.0'\nconfig: { baseUrl: 'http://shop.example', duration: 1m }\n";
@@ -65,6 +65,20 @@ test.each([
   const text = `${head}${variables}\nload: { model: rps, target: 1 }\nscenarios: [{ name: a, ${steps} }]`;
   expect(applyOverrides(text, { var: [['zip', '10115']] }).text).toContain(`zip: ${written}`);
 });
+
+test.each(['', 'variables:\n  other: 1\n'])(
+  'a profile keeps a variable whose only use is replaced (%j)',
+  (variables) => {
+    const text = `${head}${variables}profiles:\n  night:\n    rate: 2\nprofile: night
+load: { model: rps, target: '\${rate}' }\nscenarios: [{ name: a, ${steps} }]`;
+    for (const changed of [applyOverrides(text, { rate: 7 }).text, withValue(text, ['load', 'target'], 7)]) {
+      expect(refusalsOf(changed)).toEqual([]);
+      expect(planOf(changed).load).toMatchObject({ ratePerSecond: 7 });
+    }
+    const misspelled = applyOverrides(text.replace('rate: 2', 'rate: 2\n    speed: 3'), { rate: 7 }).text;
+    expect(refusalsOf(misspelled)).toEqual([expect.stringContaining('does not use speed')]);
+  },
+);
 
 describe('variables in paths', () => {
   const text = `${head}variables: { place: test }
