@@ -17,14 +17,16 @@ import { tutti } from './support/tutti.ts';
 
 const timeout = buildTimeoutMs + 480_000;
 const ofFile = '{ path: log.csv }';
+const burst = ['5.095', '5.099', '5.103', '5.107'];
 const swapped = ['5.095', '5.103', '5.099', '5.107'];
-/** The rows of `swapped` in each tenth of a second. */
+const rounded = ['09:30:00', '09:30:00', '09:31:00'];
+/** The rows of `burst` in each tenth of a second. */
 const tenths = [2, 2, 0, 0, 0, 0, 0, 0, 0, 0];
 /** A file of more than 4 MiB stays on disk, and only its summary travels. */
-const largeCsv = (): string =>
-  csvOf(swapped)
+const largeCsv = (cells: readonly string[]): string =>
+  csvOf(cells)
     .replace('id', 'id;note')
-    .replace(/\d$/gm, `$&;${'x'.repeat(1_100_000)}`);
+    .replace(/\d$/gm, `$&;${'x'.repeat(1_500_000)}`);
 
 function folderForTest(): string {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-times-'));
@@ -68,7 +70,7 @@ it('a plan keeps the identity and the load that the previous release gave it', {
     ['5.25', '5.29', '9005.9'],
     ['5.3', '5', '5.7'],
     ['46082.3958333', '46082.3993056'],
-    ['09:30:00', '09:30:00', '09:31:00'],
+    rounded,
     ['00:00:00', '00:00:02', '23:59:57'],
   ])
     expectKept(doubted);
@@ -85,31 +87,24 @@ it.for(['bucket', 'Consul'])('the status in a %s has the warnings and refusals',
   cluster.startNode('a', store.flags, store.environment);
   await upload('hours.csv', csvOf(['12:59:59', '01:00:00']));
   expect((await next('refused')).message).toMatch(/in hours\.csv, row 2 is earlier.*date and zone/);
-  let lastRun = '';
-  for (const [name, content, text] of [
-    ['days.csv', csvOf(['46082.3958333', '46082.3993056']), 'look like the days of a spreadsheet'],
-    ['late.csv', kind === 'bucket' ? largeCsv() : csvOf(swapped), 'row 3 of late.csv is earlier'],
-  ] as const) {
-    await upload(name, content);
-    expect((await next('started')).warnings).toContainEqual(expect.stringContaining(text));
-    await next('ended');
-    const { run, warnings } = await cluster.reportAfter(lastRun);
-    expect(warnings).toContainEqual(expect.stringContaining(text));
-    lastRun = run.id;
-  }
+  await upload('late.csv', kind === 'bucket' ? largeCsv(swapped) : csvOf(swapped));
+  expect((await next('refused')).message).toContain('row 3 of late.csv is earlier');
+  await upload('log.csv', kind === 'bucket' ? largeCsv(rounded) : csvOf(rounded));
+  expect((await next('started')).warnings).toContainEqual(expect.stringMatching(/log\.csv.*minutes/));
+  await cluster.runReaches('running', 1_000);
+  expect((await cluster.stopRun()).warnings).toContainEqual(expect.stringMatching(/log\.csv.*minutes/));
 });
 
 it('tutti submit and the result both warn of the rows of a large file', async () => {
   const [cluster, recorder, folder] = [await clusterForTest(1), await recorderForTest(), folderForTest()];
-  writeFileSync(join(folder, 'log.csv'), largeCsv());
+  writeFileSync(join(folder, 'log.csv'), largeCsv(rounded));
   writeFileSync(join(folder, 'plan.yaml'), timedPlan(ofFile, recorder.baseUrl));
   cluster.startNode('a', { 'files-dir': folder });
   await cluster.formed();
   const { stderr } = await tutti(['submit', join(folder, 'plan.yaml'), '--node', `http://${cluster.member('a').api}`]);
-  expect(stderr).toMatch(/^warning: row 3 of log\.csv is earlier/);
-  expect((await cluster.reportAfter('')).warnings).toContainEqual(
-    expect.stringContaining('row 3 of log.csv is earlier'),
-  );
+  expect(stderr).toMatch(/^warning: .*log\.csv.*minutes/);
+  await cluster.runReaches('running', 1_000);
+  expect((await cluster.stopRun()).warnings).toContainEqual(expect.stringMatching(/log\.csv.*minutes/));
 });
 
 it('the program of a stack follows the bursts, prints the warning, and fails with the refusal', async () => {
@@ -122,7 +117,8 @@ it('the program of a stack follows the bursts, prints the warning, and fails wit
     const config = { plan: join(folder, 'plan.yaml'), regions: ['us-east1'], env: [], secrets: {}, settings: {} };
     return loadStackPlan({ ...config, secretSettings: [] });
   };
-  expect((await load(largeCsv()))!.plan.load.curve).toHaveProperty('counts', tenths);
-  expect(printed.mock.calls).toEqual([[expect.stringMatching(/^warning: row 3 of log\.csv is earlier/)]]);
+  expect((await load(largeCsv(burst)))!.plan.load.curve).toHaveProperty('counts', tenths);
+  await load(largeCsv(rounded));
+  expect(printed.mock.calls).toEqual([[expect.stringMatching(/^warning: .*log\.csv.*minutes/)]]);
   await expect(load(csvOf(['22:10:00', '00:30:00']))).rejects.toThrow(/tutti:plan: .*cross midnight/s);
 });

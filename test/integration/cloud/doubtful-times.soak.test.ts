@@ -17,6 +17,6 @@ it('`pulumi up` refuses times that it cannot follow, and warns of doubtful ones'
   writeFileSync(join(sandbox.directory, 'plan.yaml'), timedPlan('{ path: log.csv }', 'http://198.51.100.10'));
   writeFileSync(join(sandbox.directory, 'log.csv'), csvOf(['22:10:00', '00:30:00']));
   await expect(stack.up()).rejects.toThrow('if the times cross midnight');
-  writeFileSync(join(sandbox.directory, 'log.csv'), csvOf(['46082.3958333', '46082.3993056']));
-  expect(await stack.run('up', '--yes', '--skip-preview')).toContain('look like the days of a spreadsheet');
+  writeFileSync(join(sandbox.directory, 'log.csv'), csvOf(['09:30:00', '09:30:00', '09:31:00']));
+  expect(await stack.run('up', '--yes', '--skip-preview')).toMatch(/warning: .*log\.csv.*minutes/);
 });
