@@ -20,12 +20,12 @@ it('validate, try, run and its report have the same warnings, also for a large f
     `version: '1.0'
 config: { baseUrl: 'http://127.0.0.1:${target.port}', duration: 1s }
 load: { model: rps, target: 2 }
-setup: [{ request: { method: POST, path: /login, form: { user: a, password: b } } }]
+setup: [{ request: { method: POST, path: /stock, body: '[1]' } }]
 scenarios: [{ name: look, dataFile: { path: items.csv }, steps: [{ request: { method: GET, path: '/\${name}' } }] }]`,
   );
   const warningsIn = (text: string): unknown => text.match(/(?<=^warning:? +)\S.*/gm);
   const warnings = warningsIn((await tutti(['validate', plan])).stdout);
-  expect(warnings).toEqual([expect.stringContaining('its cookies'), expect.stringContaining('looks like totals')]);
+  expect(warnings).toEqual([expect.stringContaining('Content-Type'), expect.stringContaining('looks like totals')]);
   expect(JSON.parse((await tutti(['validate', plan, '--json'])).stdout)).toMatchObject({ warnings });
   expect(warningsIn((await tutti(['try', plan])).stderr)).toEqual(warnings);
   const run = await tutti(['run', plan, '--out', result, '--generators', '1', '--metrics-addr', 'none']);
