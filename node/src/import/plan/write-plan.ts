@@ -30,7 +30,7 @@ import {
   stepsOf,
 } from './draft-plan.ts';
 import { credentialOriginsOf, ownHeaders, sharedAuth, sharedHeaders, type SharedRequest } from './shared-headers.ts';
-import { withEscapedPlaceholders } from '../../load/validate/mistakes/placeholders.ts';
+import { withEscapedPlaceholders } from '../../load/parsing.ts';
 
 /** Writes a JSON number with all its digits, or the variable that replaces the number, without quotes. */
 const unquoted: ScalarTag = {
