@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -54,6 +54,15 @@ it('a failed setup says why, and nothing follows it', async () => {
   const { code, stdout } = await tutti(command(5, '--var', 'tenant=closed'));
   expect((JSON.parse(stdout) as RunReport).run.ended).toMatch(/^the setup failed: step "open".*status 403/);
   expect([code, seen]).toEqual([exitCodes.aborted, ['POST /tenants/closed']]);
+});
+
+it('says that the teardown after a failed setup may have left something', async () => {
+  const [run, file, , ...options] = command(5, '--var', 'tenant=a');
+  const closed = '  - request: { path: /tenants/closed }\nscenarios:';
+  const text = readFileSync(file!, 'utf8').replace('scenarios:', closed);
+  const { code, stdout } = await tutti([run!, planFile(directory, text), ...options]);
+  expect(stdout).toContain("the teardown ran only the steps that use the setup's values");
+  expect([code, seen.at(-1)]).toEqual([exitCodes.aborted, 'DELETE /12345678901234567890']);
 });
 
 it('the teardown follows Ctrl-C', async () => {

@@ -13,7 +13,7 @@ import { failedRequests, failedResources, totalFailureNote } from './failed-requ
 import { heldText } from './held-text.ts';
 import { isSameFact, type Note, noteOf, remarks, textsOf } from './note.ts';
 import { outageNotes, outagesOf } from './outages.ts';
-import { cappedIterations, reservationsOf, sideRemarks, teardownFailure } from './remarks.ts';
+import { cappedIterations, leftovers, reservationsOf, sideRemarks, teardownFailure } from './remarks.ts';
 import { slowdownNotes } from './slowdown-text.ts';
 import { stallNote } from './stalls.ts';
 import { failedThresholds, flatteredThresholds, thresholdCount, thresholdFailure } from '../../figures/thresholds.ts';
@@ -139,7 +139,7 @@ function outcomeOf(report: RunReport): RunHeadline {
   const { run, verdict, thresholds = [], skippedThresholds = [] } = report;
   if (verdict.kind === 'aborted') {
     const [outcome, tone] = run.ended === 'stopped' ? (['Stopped', 'warning'] as const) : (['Aborted', 'bad'] as const);
-    return { outcome, tone, reason: 'the run ended before it sent any load', notes: [] };
+    return { outcome, tone, reason: 'the run ended before it sent any load', notes: remarks(leftovers(report)) };
   }
   const failures = failureNotes(report);
   const failed = failedRequests(report);

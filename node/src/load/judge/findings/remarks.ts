@@ -95,6 +95,14 @@ function tooShortText({ tooShortFor: [first, ...others] = [] }: RunReport): stri
   return `the run was too short for "${first}"${more} to reach a steady load, so a longer run would have other rates`;
 }
 
+/** Says what the teardown has done after a failed setup, or returns null. */
+export function leftovers(report: RunReport): string | null {
+  if (report.setup?.state !== 'failed' || report.teardown === undefined) return null;
+  return (
+    teardownFailure(report) ?? "the teardown ran only the steps that use the setup's values, so look for leftovers"
+  );
+}
+
 /** Returns why the target may not have been cleaned up, or null. */
 export function teardownFailure({ teardown }: RunReport): string | null {
   if (teardown?.state !== 'failed' && teardown?.state !== 'skipped') return null;
