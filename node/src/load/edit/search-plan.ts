@@ -3,8 +3,8 @@ import { sumBy } from '../../lib/sum.ts';
 import { formatDurationMs } from '../../lib/text/units.ts';
 import type { Capacity, PlannedRun } from '../judge/index.ts';
 import { covers } from '../judge/thresholds/index.ts';
-import { rateOf } from '../plan/estimates.ts';
-import { planLimits } from '../plan/limits.ts';
+import { journeyMs, rateOf } from '../plan/estimates.ts';
+import { gracefulStopMsOf, planLimits } from '../plan/limits.ts';
 import { monitoringLimits, queryOf } from '../plan/monitoring.ts';
 import type { Plan } from '../plan/plan.ts';
 import { at, listAt } from '../plan/raw-values.ts';
@@ -114,6 +114,12 @@ export async function planFor(
     const workers = target === null ? schedule.workers! : (ownLimitOf(schedule) ?? roomFor(target, durationMs));
     const path = own === undefined ? ['load'] : ['scenarios', position, 'load'];
     text = withValue(text, path, { ...load, [target === null ? 'users' : 'maxInFlight']: workers });
+  }
+  const [longestMs, gracefulMs] = [Math.max(...plan.scenarios.map(journeyMs)), gracefulStopMsOf(plan, 'completed')];
+  // A probe is far shorter than other runs, and a plan whose last steps would never run is refused.
+  if (purpose === 'probe' && longestMs > gracefulMs) {
+    const neededMs = Math.min(Math.ceil(longestMs) + gracefulMs, planLimits.gracefulStopMs);
+    text = withValue(text, ['config', 'gracefulStop'], `${neededMs}ms`);
   }
   text = withValue(text, ['config', 'workers']);
   text = withValue(text, ['standby']);

@@ -9,7 +9,7 @@ import { planNotes } from '../../../../../node/src/report/capacity/words.ts';
 import { runAgainst, type Site } from '../../generator/simulated-site.ts';
 import { mix, rate, users } from '../../plan/a-mix.ts';
 import { planOf } from '../../plan/a-plan.ts';
-import { searchAgainst, siteOf, step } from './simulated-search.ts';
+import { planWith, searchAgainst, siteOf, step } from './simulated-search.ts';
 
 const loaded = (text: string): LoadedPlan => ({ displayName: 'plan.yaml', text, plan: planOf(text) });
 const searches = `steps: [${step('search')}]`;
@@ -87,4 +87,13 @@ it('an ordinary run gives the held rate of the load that grows', () => {
   expect(held).toMatchObject({ load: 'b', limit: { cause: 'growth' } });
   for (const each of [held!.ratePerSecond!, held!.requestsPerSecond!])
     expect(Math.abs(each / 80 - 1)).toBeLessThan(0.1);
+});
+
+it('gives the iterations of a probe the time to finish a journey that is longer than the probe', async () => {
+  const { text } = await planWith({
+    scenarios: `[{ name: a, steps: [${step('a', ', thinkTime: 40s')}, ${step('b')}] }]`,
+  });
+  const probe = { purpose: 'probe', ratePerSecond: 1, durationMs: 3_000, pauseMs: 0 } as const;
+  const { plan } = await planFor(await withRaisedLoad(loaded(text)), probe, { number: 3, fromMs: 0 });
+  expect(plan.gracefulStopMs).toBe(70_000);
 });
