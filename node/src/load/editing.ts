@@ -7,7 +7,7 @@ export { type LoadedPlan, textToEdit } from './edit/loaded-plan.ts';
 
 // Write the options of a command into a plan, such as --rate, --var, --scenario and --baseline.
 export { applyBaseline } from './edit/apply-baseline.ts';
-export { applyOverrides } from './edit/apply-overrides.ts';
+export { applyOverrides, otherProfilesIn } from './edit/apply-overrides.ts';
 export type { PlanOverrides } from './edit/load-overrides.ts';
 export { selectScenarios, withStackVariables } from './plan/text.ts';
 

@@ -6,7 +6,7 @@
 // Commands and nodes check a plan within limits of time and memory. `parsePlan` has none, and returns the problems
 // instead of throwing them.
 export { parsePlan } from './plan/text.ts';
-export { checkLargeFiles, type CheckPlan, InvalidPlanError } from './validate/check-plan.ts';
+export { type CheckPlan, InvalidPlanError } from './validate/check-plan.ts';
 export { type CommandChecker, openCommandChecker } from './validate/command-checker.ts';
 export { PlanChecker } from './validate/plan-checker.ts';
 
@@ -15,6 +15,7 @@ export { collectPlanFiles, type FileReader } from './validate/collect-files.ts';
 export { summarizeFile } from './validate/summarize-file.ts';
 
 // Commands tell the user what a valid plan will do, and what will probably not work.
+export { withWarnings } from './validate/warnings/plan-warnings.ts';
 export { describeLoad } from './plan/describe-load.ts';
 export { describeLoadAndLength, describePlan } from './validate/describe-plan.ts';
 

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { TuttiError } from '../../lib/errors.ts';
 import type { LoadedPlan, PlanOverrides } from '../../load/editing.ts';
-import type { PlanFiles } from '../../load/plan/plan-files.ts';
+import { type PlanFiles, withoutTops } from '../../load/plan/plan-files.ts';
 import type { ClusterClient } from './client.ts';
 import { clientOf, type ClusterOptions, nodesOf } from './connect.ts';
 import { checkOutputFiles, printJson, printLine, printNote } from '../output.ts';
@@ -114,7 +114,9 @@ async function formOf(
   // In a text field, each line break would become CRLF, and a plan could grow beyond its limit.
   form.set('plan', new Blob([text]));
   if (Object.keys(passedEnv).length > 0) form.set('passedEnv', JSON.stringify(passedEnv));
-  const summaries = Object.entries(files).filter(([, file]) => typeof file !== 'string');
+  const summaries = Object.entries(files).flatMap(([name, file]) =>
+    typeof file === 'string' ? [] : [[name, withoutTops(file)] as const],
+  );
   if (summaries.length > 0) form.set('largeFiles', JSON.stringify(Object.fromEntries(summaries)));
   for (const [name, file] of Object.entries(files))
     if (typeof file === 'string') form.append('file', new Blob([Buffer.from(file, 'base64')]), name);

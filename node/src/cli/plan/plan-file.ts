@@ -37,10 +37,22 @@ function printWarnings({ warnings = [] }: LoadedPlan['plan'], ofOptions: readonl
   for (const text of [...ofOptions, ...ofPlan]) console.error(`warning: ${visibleText(text)}`);
 }
 
-/** Like `loadPlan`, for a command that shows the warnings of the plan itself. */
-export async function loadPlanSilently(file: string, overrides: PlanOverrides = {}): Promise<LoadedPlan> {
+/**
+ * Like `loadPlan`, for a command that shows the warnings of the plan itself. With `checksProfiles`, it also lists the
+ * problems that the plan has only under its other profiles.
+ */
+export async function loadPlanSilently(
+  file: string,
+  overrides: PlanOverrides = {},
+  { checksProfiles = false } = {},
+): Promise<LoadedPlan> {
   const displayName = file === '-' ? 'standard input' : visibleText(file);
-  return parseWith(overrides, await readPlan(file, displayName), displayName, isInput(file) ? '.' : dirname(file));
+  const [text, folder] = [await readPlan(file, displayName), isInput(file) ? '.' : dirname(file)];
+  if (!checksProfiles) return parseWith(overrides, text, displayName, folder);
+  const { withAllProfiles } = await import('./all-profiles.ts');
+  return inPlace(displayName, folder, (place) =>
+    withAllProfiles(text, displayName, (chosen) => parseSelected(text, { ...overrides, ...chosen }, place)),
+  );
 }
 
 /** A plan from a file or for a URL. */
@@ -123,15 +135,16 @@ export async function checkUrlPlan(
   return { ...loaded, folder, credentials };
 }
 
-async function parseWith(
-  overrides: PlanOverrides,
-  original: string,
+const parseWith = (overrides: PlanOverrides, text: string, displayName: string, folder: string): Promise<LoadedPlan> =>
+  inPlace(displayName, folder, (place) => parseSelected(text, overrides, place));
+
+async function inPlace(
   displayName: string,
   folder: string,
+  load: (place: PlanPlace) => Promise<LoadedPlan>,
 ): Promise<LoadedPlan> {
   const checker = (await import('../../load/parsing.ts')).openCommandChecker();
-  const place = { displayName, folder, reader: readerFor(folder), checker };
-  return parseSelected(original, overrides, place).finally(() => checker.close());
+  return load({ displayName, folder, reader: readerFor(folder), checker }).finally(() => checker.close());
 }
 
 async function parseSelected(original: string, overrides: PlanOverrides, place: PlanPlace): Promise<LoadedPlan> {
@@ -201,7 +214,7 @@ async function readFiles(
 async function parse(text: string, place: PlanPlace): Promise<LoadedPlan> {
   const { displayName, folder, checker } = place;
   const files = await readFiles(text, place, () => true);
-  const { checkLargeFiles, InvalidPlanError } = await import('../../load/parsing.ts');
+  const { InvalidPlanError, withWarnings } = await import('../../load/parsing.ts');
   const plan = await checker.check(text, displayName, files).catch((thrown: unknown) => {
     if (!(thrown instanceof InvalidPlanError)) throw thrown;
     // The general message tells clients of the API how to send a file.
@@ -214,14 +227,9 @@ async function parse(text: string, place: PlanPlace): Promise<LoadedPlan> {
   if (Object.keys(files).length === 0) return { displayName, text, plan };
   const largeFiles = plan.largeFiles?.map((file) => ({ ...file, location: resolve(folder, file.path) }));
   const located = largeFiles === undefined ? plan : { ...plan, largeFiles };
-  // The rows of large files can be read only now that their locations are known.
+  // Some advice reads the last row of a large file, whose location is known only now.
   const hasLargeTables = plan.tables?.some(({ large }) => large) === true;
-  return {
-    displayName,
-    text,
-    files,
-    plan: hasLargeTables ? checkLargeFiles(located, text, displayName, files) : located,
-  };
+  return { displayName, text, files, plan: hasLargeTables ? withWarnings(located) : located };
 }
 
 /** Reads each file once, however often the plan is parsed, because a file may be a pipe or very large. */

@@ -23,7 +23,9 @@ const roomForUnknownEnd = 1.25;
 
 /** Runs `tutti validate`. Other programs read its first line and its JSON. */
 export async function validate(file: string, options: PlanOverrides & { readonly json?: true }): Promise<void> {
-  const { plan } = await loadPlanSilently(file, options);
+  // Any other option may suit only one profile.
+  const checksProfiles = Object.keys(options).every((name) => name === 'json');
+  const { plan } = await loadPlanSilently(file, options, { checksProfiles });
   if (options.json) return printJson(toStoredPlan(plan), true);
   const steps = sumBy(plan.scenarios, (scenario) => scenario.steps.filter(({ kind }) => kind !== 'resources').length);
   printLine(

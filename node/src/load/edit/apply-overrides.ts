@@ -1,4 +1,5 @@
 import { TuttiError } from '../../lib/errors.ts';
+import { planLimits } from '../plan/limits.ts';
 import { noFiles, type PlanFiles } from '../plan/plan-files.ts';
 import { entriesAt, valueAt } from '../plan/raw-values.ts';
 import type { PlanProblem } from '../plan/plan.ts';
@@ -65,6 +66,15 @@ export function applyOverrides(
     return { ...problem, ...new LineIndex(readable.text).positionOf(offset) };
   };
   return { text, locate };
+}
+
+/** Lists the profiles that `--profile` can choose in place of a plan's default. */
+export function otherProfilesIn(text: string): readonly string[] {
+  const root = text.includes('profiles') ? editable(text)?.document.value : null;
+  const names = entriesAt(root, 'profiles').map(([name]) => name);
+  return names
+    .filter((name) => name.trim() !== '' && name !== valueAt(root, ['profile']))
+    .slice(0, planLimits.problems);
 }
 
 /** Sets a key in a text from `applyOverrides`, or removes it if there is no value. Throws SETTINGS_INVALID. */

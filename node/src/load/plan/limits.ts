@@ -18,6 +18,8 @@ export const planLimits = {
   jsonBytes: 32 * 1024 * 1024,
   /** Checking a million rows takes a second or two. */
   rows: 10_000_000,
+  /** The first rows of test data, which the rules on types read. */
+  sampledRows: 100,
   /** The columns of a data file. */
   columns: 200,
   /** Rows times columns, for a data file that is read as a whole: JSON, or CSV that travels with the plan. */

@@ -20,6 +20,7 @@ import { type FindMistakes, type Mistake } from './mistake.ts';
 import { lostSpellings } from './build/lost-spellings.ts';
 import { headersAsData } from './files/header-row.ts';
 import { missingFields } from './files/missing-fields.ts';
+import { topOf, withTopRows } from './files/top-rows.ts';
 import { durationsWithoutUnit } from './rules/duration-rules.ts';
 import { idleKeys } from './select/idle-keys.ts';
 import { placeMistakes } from './draft/place-mistakes.ts';
@@ -42,7 +43,7 @@ export function parsePlan(text: string, files: PlanFiles = noFiles, findMistakes
     ? withoutTurnedOff(parsedText, result.plan, (rest) => parseWhole(rest, files).result)
     : result;
   if (findMistakes === undefined || built === undefined || (result.ok && !running.ok)) return running;
-  const problems = built.problemsWith(findMistakes(running.ok ? running.plan : built.plan));
+  const problems = built.problemsWith(findMistakes(withTopRows(running.ok ? running.plan : built.plan, files)));
   return problems.length === 0 ? running : { ok: false, problems };
 }
 
@@ -137,9 +138,9 @@ function check(document: ResolvedDocument, files: PlanFiles, ofYaml: readonly Vi
       ...idleKeys(plan),
       ...timestamps.mistakes,
       ...lostSpellings(plan, document, used.contents),
-      ...headersAsData(plan, document.draft, data.tables),
-      ...used.contents.flatMap((content, table) =>
-        content?.gaps?.size ? missingFields(plan, table, () => content.gaps) : [],
+      ...headersAsData(withTopRows(plan, files), document.draft, data.tables),
+      ...(plan.tables ?? []).flatMap((table, at) =>
+        missingFields(plan, at, (used.contents[at] ?? topOf(table, plan, files))?.gaps),
       ),
     ];
     return document.placeMistakes([

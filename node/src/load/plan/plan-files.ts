@@ -3,6 +3,7 @@ import type { ParseResult } from '../../lib/text/units.ts';
 import { planLimits, shortName } from './limits.ts';
 import type { DataFormat, LargeFile, Plan } from './plan.ts';
 import type { Violation, Path } from './problems.ts';
+import type { ReadTable } from './files/table.ts';
 import type { RowTimes } from './row-times.ts';
 
 /**
@@ -17,8 +18,16 @@ export interface FileSummary extends Pick<LargeFile, 'bytes' | 'sha256'> {
   readonly tables: readonly (TableReading &
     Partial<RowTimes> & {
       readonly read: ParseResult<{ readonly columns: readonly string[]; readonly rowCount: number }>;
+      /** What the rules on mistakes read. It stays in the process that has read the file. */
+      readonly top?: Pick<ReadTable, 'rows' | 'gaps'> | undefined;
     })[];
 }
+
+/** Removes the rows from a summary, so that it can be sent. */
+export const withoutTops = (file: FileSummary): FileSummary => ({
+  ...file,
+  tables: file.tables.map(({ top: _top, ...table }) => table),
+});
 
 /** One way in which a plan reads a data file. */
 export interface TableReading extends DataFormat {
@@ -101,7 +110,10 @@ export function withoutNamesakes(files: PlanFiles, paths: Iterable<string>): Pla
 export const identityOf = (file: PlanFiles[string]): string =>
   typeof file === 'string'
     ? file
-    : JSON.stringify({ ...file, tables: file.tables.map((table) => ({ ...table, closerLook: undefined })) });
+    : JSON.stringify({
+        ...file,
+        tables: withoutTops(file).tables.map((table) => ({ ...table, closerLook: undefined })),
+      });
 
 /** Returns the number of bytes that are sent with the plan. */
 export const travellingBytes = (files: PlanFiles): number =>

@@ -1,8 +1,7 @@
 /** Parsing, checking and editing the text of a plan. This loads the whole parser, so no generator may import it. */
 
 export { draftOf } from './draft/read-draft.ts';
-export { headerAsData, standIn } from './files/header-row.ts';
-export { missingFields } from './files/missing-fields.ts';
+export { standIn } from './files/header-row.ts';
 export { filesNamedIn, mayNameFiles } from './files/named-files.ts';
 export { formatOfPath } from './files/read-tables.ts';
 export { importsOf, isWellKnown, pathsOfImport } from './grpc/imports.ts';

@@ -30,17 +30,6 @@ export function parseAndWarn(text: string, files?: PlanFiles): PlanParseResult {
   return parsed.ok ? { ok: true, plan: withWarnings(parsed.plan) } : parsed;
 }
 
-/** Checks the rows of the large files of a plan, which has their locations by now. Throws `InvalidPlanError`. */
-export function checkLargeFiles(plan: Plan, text: string, fileName: string, files: PlanFiles): Plan {
-  const mistakes = findMistakes(plan);
-  if (mistakes.length > 0)
-    planOrThrow(
-      parsePlan(text, files, () => mistakes),
-      fileName,
-    );
-  return withWarnings(plan);
-}
-
 /** Checks a plan on the thread of the caller, which may take seconds. A node uses a `PlanChecker` instead. */
 export const checkPlanHere: CheckPlan = (planText, fileName, files) =>
   Promise.resolve(planText).then((text) => planOrThrow(parseAndWarn(text, files), fileName));

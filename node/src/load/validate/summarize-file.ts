@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
-import { indexTable } from '../plan/rows.ts';
+import { planLimits } from '../plan/limits.ts';
+import { type IndexedTable, indexTable } from '../plan/rows.ts';
 import type { FileSummary, TableReading } from '../plan/plan-files.ts';
 import { readRowTimes } from '../plan/row-times.ts';
 
@@ -18,7 +19,7 @@ export function summarizeFile(location: string, formats: readonly TableReading[]
       const { columns, rowCount } = read.value;
       const timeColumn = columns.find((name) => name === format.timeColumn);
       const times = timeColumn !== undefined && readRowTimes(read.value, timeColumn);
-      return { ...format, read: { ok: true, value: { columns, rowCount } }, ...times };
+      return { ...format, read: { ok: true, value: { columns, rowCount } }, ...times, top: topOf(read.value) };
     });
     return { bytes: content.length, sha256: hash.update(content).digest('hex'), tables };
   }
@@ -31,4 +32,14 @@ export function summarizeFile(location: string, formats: readonly TableReading[]
   } finally {
     closeSync(file);
   }
+}
+
+/** The beginning of a value shows its type. */
+const maxCellLength = 200;
+
+function topOf(table: IndexedTable): FileSummary['tables'][number]['top'] {
+  const rows = Array.from({ length: Math.min(table.rowCount, planLimits.sampledRows) }, (_, at) =>
+    table.row(at).map(({ text, isJson }) => ({ text: text.slice(0, maxCellLength), isJson })),
+  );
+  return { rows, ...(table.gaps && { gaps: table.gaps }) };
 }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { afterAll, describe, expect, it } from 'vitest';
-import { loadPlan } from '../../../../node/src/cli/plan/plan-file.ts';
+import { loadPlan, loadPlanSilently } from '../../../../node/src/cli/plan/plan-file.ts';
 import { addPlanOptions } from '../../../../node/src/cli/plan/plan-overrides.ts';
 import type { LoadedPlan } from '../../../../node/src/load/edit/loaded-plan.ts';
 import { planLimits } from '../../../../node/src/load/plan/limits.ts';
@@ -249,4 +249,32 @@ it.each([
   const added = ['responseTime p95 < 500ms', 'failedRequests share < 1%', 'firstByte max < 1s'];
   expect(plan.thresholds?.map(describeThreshold)).toEqual([...added, ...kept]);
   await expect(load(block + own, '--threshold p95<soon')).rejects.toThrow('--threshold sets thresholds[0].expect');
+});
+
+it('runs an anonymous scenario alone, although the setup logs in for another', async () => {
+  const text = `${block}  - { name: b, steps: [{ request: { path: /, headers: { Authorization: 'Bearer \${token}' } } }] }
+setup:
+  - request: { method: POST, path: /login, json: { user: ann, password: x } }
+    extract: [{ type: jsonPath, name: token, jsonPath: $.token }]
+`;
+  const { plan } = await load(text, '--scenario a');
+  expect(plan.scenarios).toEqual(planOf(text).scenarios.slice(0, 1));
+});
+
+it('lists the mistakes of all profiles at once, except those whose files are elsewhere', async () => {
+  const file = join(folder, 'profiles.yaml');
+  const check = (profiles: string, path = '/'): Promise<LoadedPlan> => {
+    const step = `      - { if: readOnly != true, request: { method: POST, path: '${path}', bodyFile: '\${body}' } }`;
+    writeFileSync(file, `${block}${step}\nvariables: { readOnly: true, body: body.txt }\nprofiles: { ${profiles} }\n`);
+    return loadPlanSilently(file, {}, { checksProfiles: true });
+  };
+  writeFileSync(join(folder, 'body.txt'), 'a');
+  const { plan } = await check('staging: { readOnly: false }, far: { body: far.txt }');
+  expect(plan.profile).toBeUndefined();
+  const error: unknown = await check('live: { readOnly: yes }', '/{{id}}').catch((thrown: unknown) => thrown);
+  expect((error as Error).message.split('\n')).toEqual([
+    expect.stringMatching(/:12:\d+ \S+: "[^"]*" sends the text \{\{id\}\}/),
+    expect.stringMatching(/:12:15 \S+: with the profile "live", .* never equal/),
+    expect.stringContaining('2 problems'),
+  ]);
 });

@@ -10,7 +10,6 @@ import { aPlan, aStep } from '../generator/fixtures.ts';
 import { planOf, refusalsOf } from '../plan/a-plan.ts';
 import { textsOf } from '../../../support/sent-warnings.ts';
 import { rowShortages } from '../../../../node/src/load/validate/row-shortages.ts';
-import { findMistakes } from '../../../../node/src/load/validate/mistakes/find-mistakes.ts';
 
 const warnings = (rowCount: number, strategy: DataStrategy, plan: Partial<Plan> = {}, cacheMs?: number): number => {
   const step = aStep(cacheMs === undefined ? {} : { cacheMs });
@@ -132,10 +131,9 @@ scenarios: [{ name: s, dataFile: { path: d.csv }, steps: [{ request: { method: G
     const plan = planOf(text, { 'd.csv': summarizeFile(location, [{ format: 'csv', encoding: null }]) });
     expect(summary({ ...plan, largeFiles: [{ ...plan.largeFiles![0]!, location }] })).toBe('first units, last totals');
     writeFileSync(location, `login,password\n${'ann,x\n'.repeat(10)}`);
-    const headless = planOf(withColumns('a, b'), {
+    const refusals = refusalsOf(withColumns('a, b'), {
       'd.csv': summarizeFile(location, [{ format: 'csv', encoding: null, columns: ['a', 'b'] }]),
     });
-    const located = { ...headless, largeFiles: [{ ...headless.largeFiles![0]!, location }] };
-    expect(topOf(findMistakes(located).map(({ message }) => message))).toBe('a header');
+    expect(topOf(refusals)).toBe('a header');
   });
 });

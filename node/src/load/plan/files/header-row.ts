@@ -1,7 +1,7 @@
 import type { PlanDraft } from '../draft/draft.ts';
 import type { Plan } from '../plan.ts';
 import type { PlanTables } from './read-tables.ts';
-import { type IndexedTable, TableRows } from './table.ts';
+import { TableRows } from './table.ts';
 import { type Mistake, placeOfTable } from '../mistake.ts';
 
 type Row = readonly string[];
@@ -10,7 +10,7 @@ const sampledRows = 50;
 /** A title and its subtitles take at most this many rows above the header. */
 const maxTitleRows = 3;
 
-/** Checks the small files with `columns`. This needs the draft, because a built plan does not say which files have it. */
+/** Checks the files with `columns`. This needs the draft, because a built plan does not say which files have it. */
 export function headersAsData(
   plan: Plan,
   { scenarios }: PlanDraft,
@@ -21,13 +21,14 @@ export function headersAsData(
     ...ofScenario.filter((_, at) => scenarios?.[at]?.dataFile?.columns),
   ]);
   return (plan.tables ?? []).flatMap((table, at) =>
-    headless.has(at) && table.rows !== '' ? headerAsData(plan, at, new TableRows(table)) : [],
+    headless.has(at) && table.rows !== '' ? headerAsData(plan, at) : [],
   );
 }
 
 /** Finds a header or a title at the top of a file with `columns`. `position` is that of its table. */
-export function headerAsData(plan: Plan, position: number, rows: Pick<IndexedTable, 'row'>): readonly Mistake[] {
+function headerAsData(plan: Plan, position: number): readonly Mistake[] {
   const table = plan.tables![position]!;
+  const rows = new TableRows(table);
   const sample = Array.from({ length: Math.min(table.rowCount, sampledRows) }, (_, at) =>
     rows.row(at).map(({ text }) => text.slice(0, 100).trim()),
   );

@@ -1,6 +1,6 @@
 import { clip } from '../../../lib/text/clip.ts';
 import type { Plan } from '../plan.ts';
-import { type Gaps } from './table.ts';
+import type { Gaps } from './table.ts';
 import { type Mistake, placeOfTable } from '../mistake.ts';
 import { nodesOf, wholeFlowOf } from '../flow.ts';
 import { fieldsOf, generalFields } from '../template/fields.ts';
@@ -9,10 +9,10 @@ import { inExpression } from '../template/sent-values.ts';
 
 /**
  * Finds the fields that a step sends as they are, although some rows lack them. A plan that reads such a field in an
- * expression is prepared for that. `position` is that of their table. `readGaps` takes seconds for a large file, so it
- * is called only if the plan sends a field.
+ * expression is prepared for that. `position` is that of their table.
  */
-export function missingFields(plan: Plan, position: number, readGaps: () => Gaps | undefined): readonly Mistake[] {
+export function missingFields(plan: Plan, position: number, gaps: Gaps | undefined): readonly Mistake[] {
+  if (!gaps?.size) return [];
   const table = plan.tables![position]!;
   const sets = (plan.sets ?? []).filter((set) => set.table === position);
   const ofSets = sets.map(({ name }) => `${name}.`);
@@ -35,8 +35,7 @@ export function missingFields(plan: Plan, position: number, readGaps: () => Gaps
     readers.flatMap(({ prefixes, bare, computed }) =>
       prefixes.map((prefix) => prefix + column).filter((name) => bare.has(name) && !computed.has(name)),
     )[0];
-  if (!table.columns.some(sentAs)) return [];
-  return [...(readGaps() ?? [])].flatMap(([column, row]) => {
+  return [...gaps].flatMap(([column, row]) => {
     const name = sentAs(column);
     if (name === undefined) return [];
     const message = `row ${row} of ${table.name} has no field "${clip(column)}"; give each row a value, such as null or "", or write \${string(${clip(inExpression(name))})} for an empty text${orWholeRows}`;

@@ -68,10 +68,18 @@ export function selectScenarios(original: string, plan: Plan, names: readonly st
     .filter(({ name, value }) => !needsOthers(value) && !idle.some((path) => path[2] === name))
     .map(({ name, value }) => [name, value] as const);
   const hidden = idle.filter(([key]) => key === 'variables').map(([, name]) => name!);
-  const lean = withoutIdleProfileValues(selected, hidden);
+  const lean = withOwnCookies(withoutIdleProfileValues(selected, hidden), rest);
   if (headers.length === plan.headers.length) return lean;
   const edit = editAt(lean, ['config', 'customHeaders'], JSON.stringify(Object.fromEntries(headers)));
   return edited(lean, edit as Edit);
+}
+
+/** The login of a setup may have served only the lost scenarios, so this says that the others have cookies of their own. */
+function withOwnCookies(text: string, { setup, scenarios }: Plan): string {
+  const first = scenarios.findIndex(({ cookies }) => cookies === undefined);
+  if (setup === undefined || first === -1) return text;
+  const edit = editAt(text, ['scenarios', first, 'config', 'cookies'], 'perUser');
+  return edit === 'notMapping' ? text : edited(text, edit!);
 }
 
 /**

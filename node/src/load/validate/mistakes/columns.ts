@@ -1,12 +1,11 @@
 import { clip } from '../../../lib/text/clip.ts';
-import type { Cell } from '../../plan/rows.ts';
+import { type Cell, TableRows } from '../../plan/rows.ts';
 import type { DataTable, Plan, Scenario } from '../../plan/plan.ts';
 import { clausesIn } from '../../syntax/expression-text.ts';
-import { rowsOf } from '../table-rows.ts';
+import { planLimits } from '../../plan/limits.ts';
 import type { SequenceUses } from '../variable-uses.ts';
 import type { Mistake } from '../../plan/mistake.ts';
 
-const sampledRows = 100;
 const operators = ['<', '<=', '>', '>=', '+'];
 /** Digits with a leading zero are a code, such as a part of a telephone number. */
 const number = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/;
@@ -14,7 +13,7 @@ const number = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/;
 /** Finds CSV columns with numbers that are compared or added as text, which is no type error. */
 export function columnMistakes(plan: Plan, uses: readonly SequenceUses[]): readonly Mistake[] {
   const holdsNumbers = (sequence: Scenario, name: string): boolean => {
-    const cells = sampleOf(plan, sequence, name, { readsLargeFiles: true });
+    const cells = sampleOf(plan, sequence, name);
     return cells.length > 0 && cells.every(({ text, isJson }) => !isJson && number.test(text));
   };
   return uses.flatMap(({ sequence, all }) => {
@@ -39,23 +38,17 @@ export function columnMistakes(plan: Plan, uses: readonly SequenceUses[]): reado
 
 const samples = new WeakMap<DataTable, readonly (readonly Cell[])[]>();
 
-/** Returns the first values of a column, or none if `name` is no column. Reading a large file takes seconds. */
-export function sampleOf(
-  plan: Plan,
-  { data }: Scenario,
-  name: string,
-  { readsLargeFiles = false } = {},
-): readonly Cell[] {
+/** Returns the first values of a column, or none if `name` is no column or its rows are not known. */
+export function sampleOf(plan: Plan, { data }: Scenario, name: string): readonly Cell[] {
   const set = plan.sets?.find((each) => name.startsWith(`${each.name}.`));
   const table = plan.tables?.[(set ?? data)?.table ?? -1];
   const column = table?.columns.indexOf(set === undefined ? name : name.slice(set.name.length + 1)) ?? -1;
-  if (table === undefined || column === -1 || (table.large !== undefined && !readsLargeFiles)) return [];
+  if (table === undefined || column === -1 || table.rows === '') return [];
   if (!samples.has(table)) {
-    const rows = rowsOf(table, plan);
-    if (rows === null) return [];
+    const rows = new TableRows(table);
     samples.set(
       table,
-      Array.from({ length: Math.min(table.rowCount, sampledRows) }, (_, index) => rows.row(index)),
+      Array.from({ length: Math.min(table.rowCount, planLimits.sampledRows) }, (_, index) => rows.row(index)),
     );
   }
   return samples.get(table)!.flatMap((row) => row[column] ?? []);

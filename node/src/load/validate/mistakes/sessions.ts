@@ -95,11 +95,6 @@ function clearedLogin(plan: Plan, { sequence, requests, hasCredentials, reads }:
   ];
 }
 
-function writes({ method, path, fields, step }: Request): boolean {
-  if (/graphql/i.test(path)) return fields.some(({ value }) => /\bmutation\b/.test(value));
-  return method !== 'GET' && !/(?:log|sign)[-_ ]?out|search/i.test(`${step.name} ${path}`);
-}
-
 function loginOfSetupAlone(plan: Plan, sessions: ReadonlyMap<Scenario, Session>): readonly Mistake[] {
   const setup = plan.setup && sessions.get(plan.setup);
   if (setup?.login === undefined || setup.hasCredentials) return [];
@@ -110,11 +105,11 @@ function loginOfSetupAlone(plan: Plan, sessions: ReadonlyMap<Scenario, Session>)
     const session = sessions.get(scenario)!;
     return isAnonymous(session) && !tokens.some(({ name }) => session.reads.has(name));
   };
-  // A setup that goes on to write, or a plan of new visitors, logs in only to prepare the data.
-  const isForItself = later.some(writes) || plan.scenarios.every(({ cookies }) => cookies);
-  if (isForItself || !plan.scenarios.every(lacksSession)) return [];
-  const message = `only the setup logs in, with "${login.step.name}", and its cookies do not reach the users; log in under "onStart", or extract the cookie and send it in a Cookie header; if the users are anonymous, add "cookies: perIteration" to "config"`;
-  return [{ sequence, step: login.step, message }];
+  const first = plan.scenarios.findIndex(({ cookies }) => cookies === undefined);
+  // A scenario that is turned off may be the one that uses the login.
+  if (first === -1 || plan.turnedOff !== undefined || !plan.scenarios.every(lacksSession)) return [];
+  const message = `only the setup logs in, with "${login.step.name}", and its cookies do not reach the users; log in under "onStart", or extract the cookie and send it in a Cookie header; if the users are anonymous, add "cookies: perIteration" to "config", or, if they keep cookies of their own, "cookies: perUser" to the "config" of "${plan.scenarios[first]!.name}"`;
+  return [{ sequence, step: login.step, unlessWritten: ['scenarios', first, 'config', 'cookies'], message }];
 }
 
 const guestWords = /anonym|guest|(?:logged|signed)[-_ ]?out|unauthenticated/i;

@@ -1,7 +1,7 @@
-import { tableSubject } from '../../plan/rows.ts';
-import type { Plan } from '../../plan/plan.ts';
+import { readFileSync } from 'node:fs';
+import { type IndexedTable, indexTable, TableRows, tableSubject } from '../../plan/rows.ts';
+import type { DataTable, Plan } from '../../plan/plan.ts';
 import { oddRows } from './odd-rows.ts';
-import { rowsOf } from '../table-rows.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 import { formatOfPath } from '../../plan/text.ts';
 import { rowShortages } from '../row-shortages.ts';
@@ -30,4 +30,13 @@ function rowsThatAreNoData(plan: Plan): Warning[] {
       ),
     );
   });
+}
+
+/** Returns null for a large file that is not on this machine. */
+function rowsOf(table: DataTable, { largeFiles }: Plan): Pick<IndexedTable, 'row'> | null {
+  if (table.from !== undefined) return null;
+  if (table.large === undefined) return new TableRows(table);
+  const { location } = largeFiles![table.large.file]!;
+  const read = location === undefined ? null : indexTable(readFileSync(location), table.large, true);
+  return read?.ok === true ? read.value : null;
 }

@@ -9,7 +9,6 @@ import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
 import { summarizeFile } from '../../../../../node/src/load/validate/summarize-file.ts';
 import { someVariables } from '../../generator/scenario/a-response.ts';
 import { minimal, planOf, refusalsOf } from '../a-plan.ts';
-import { checkLargeFiles } from '../../../../../node/src/load/validate/check-plan.ts';
 
 const rows = ['{"id":8412345678901234567,"a b":"x\\ty"}', '{"id":1.50}'];
 const list = `[${rows.join()}]`;
@@ -71,13 +70,11 @@ it('a large file of JSON Lines works like a small one', () => {
   const location = join(folder, 'a.jsonl');
   writeFileSync(location, rows.join('\n'));
   const files = { 'a.jsonl': summarizeFile(location, [{ format: 'jsonl', encoding: null }]) };
-  const large = (json: string): Plan => {
-    const text = textOf('path: a.jsonl', json);
-    const plan = planOf(text, files);
-    return checkLargeFiles({ ...plan, largeFiles: [{ ...plan.largeFiles![0]!, location }] }, text, 'plan', files);
-  };
-  expect(bodiesOf(large('${order}'))).toEqual(rows);
-  expect(() => large('v${order.a_b}')).toThrow(/^plan:11:8 data\.order: row 2 of a\.jsonl has no field/);
+  const plan = planOf(textOf('path: a.jsonl'), files);
+  expect(bodiesOf({ ...plan, largeFiles: [{ ...plan.largeFiles![0]!, location }] })).toEqual(rows);
+  expect(refusalsOf(textOf('path: a.jsonl', 'v${order.a_b}'), files)).toEqual([
+    expect.stringMatching(/^row 2 of a\.jsonl has no field/),
+  ]);
 });
 
 it.each([
