@@ -41,6 +41,9 @@ const onlyInfra = (folder, ...allowed) => ({
   },
 });
 
+/** These folders of infra/ lead up to `tutti cloud`, and each may import only those before it. */
+const sharedInfra = ['google', 'operations', 'gate', 'cloud'];
+
 /** Each folder of load/ may import only those before it. */
 const loadLayers =
   'syntax plan schedule result measure secrets generator figures judge validate aggregate edit history run'.split(' ');
@@ -158,18 +161,22 @@ export default {
     onlyInfra('boot', 'plan/', `${ours}for-infra/settings.ts`),
     onlyInfra('bundle', 'config/', 'plan/', `${ours}for-infra/nodes.ts`),
     onlyInfra('components', 'plan/', 'boot/', 'config/', 'bundle/', `${ours}for-infra/nodes.ts`),
-    onlyInfra(
-      'cloud',
-      'plan/',
-      'config/',
-      'boot/report.ts',
-      'existing-account.ts',
-      'google-metrics.ts',
-      'outputs.ts',
-      'plan-file.ts',
-      'plan-limits.ts',
-      ours,
+    ...sharedInfra.map((folder, at) =>
+      onlyInfra(
+        folder,
+        ...sharedInfra.slice(0, at).map((each) => `${each}/`),
+        '(plan|config)/',
+        '(boot/report|existing-account|failure|google-metrics|outputs|plan-file|plan-limits).ts',
+        ours,
+      ),
     ),
+    {
+      name: 'infra-entries-stay-on-top',
+      comment: 'the command and the component stand on the other folders; move what they share to operations/ or gate/',
+      severity: 'error',
+      from: { path: infra, pathNot: `${infra}(cloud|pulumi)/` },
+      to: { path: `${infra}(cloud|pulumi)/` },
+    },
     // A hash of its name selects the subnet of a region.
     { ...pureOfPlatform('plan', infra), to: { dependencyTypes: ['core'], pathNot: '^crypto$' } },
     ...['config', 'boot'].map((folder) => pureOfPlatform(folder, infra)),

@@ -1,41 +1,29 @@
 import type { ExitCode } from '../../../node/src/lib/exit-codes.ts';
 import type { Engine } from './pulumi/engine.ts';
-import { CloudFailure } from './failure.ts';
-import type { Compute } from './google/compute.ts';
-import type { Logging } from './google/logging.ts';
-import type { NetworkFacts } from './google/network-facts.ts';
-import type { Networks } from './google/networks.ts';
-import type { Pools } from './google/pools.ts';
-import type { ProjectFacts } from './google/project.ts';
-import type { Secrets } from './google/secrets.ts';
-import type { Storage } from './google/storage.ts';
+import { CloudFailure } from '../failure.ts';
+import type { Logging } from '../google/logging.ts';
+import type { NetworkFacts } from '../google/network-facts.ts';
+import type { Networks } from '../google/networks.ts';
+import type { ProjectFacts } from '../google/project.ts';
+import type { Secrets } from '../google/secrets.ts';
+import type { StackContext } from '../operations/context.ts';
 import type { OwnStack } from './stacks/own-stacks.ts';
 import type { Tunnels } from './tunnel/tunnel.ts';
 import type { Printer } from './printer.ts';
 
 /** Everything that a command needs from outside. It is passed in, so that a test can replace each part. */
-export interface CloudContext {
+export interface CloudContext extends StackContext {
   readonly engine: Engine;
   /** Null for a stack that the user has created with Pulumi's commands. */
   readonly own: OwnStack | null;
-  readonly compute: Compute;
-  readonly pools: Pools;
   readonly networks: Networks;
   readonly networkFacts: NetworkFacts;
-  readonly storage: Storage;
   readonly logging: Logging;
   readonly secrets: Secrets;
   /** What Google says about the project; `doctor` reads it. */
   readonly facts: ProjectFacts;
   readonly tunnels: Tunnels;
   readonly printer: Printer;
-  /** A monotonic clock, in milliseconds. */
-  readonly nowMs: () => number;
-  readonly unixMs: () => number;
-  /** Waits. Rejects when the user interrupts. */
-  readonly pause: (ms: number) => Promise<void>;
-  /** Aborted when the user interrupts. */
-  readonly signal: AbortSignal;
   /** Aborted when the user interrupts again. */
   readonly secondSignal: AbortSignal;
   /** Returns a context whose requests and pauses end with this signal instead of `signal`. */

@@ -2,9 +2,9 @@ import { GoogleFailure } from '../../../node/src/for-infra/google.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import type { NodeOutputs, StackOutputs } from '../outputs.ts';
 import type { CloudContext } from './command.ts';
-import { CloudFailure } from './failure.ts';
-import { isStopped, type Machine, type MachineLocation } from './google/compute.ts';
-import type { Inventory } from './google/inventory.ts';
+import { CloudFailure } from '../failure.ts';
+import { isStopped, type Machine, type MachineLocation } from '../google/compute.ts';
+import type { Inventory } from '../google/inventory.ts';
 import type { ApiLocation } from './tunnel/tunnel.ts';
 
 /** Returns the outputs of a deployed stack. Rejects with a CloudFailure if it has not been deployed. */

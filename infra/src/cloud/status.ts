@@ -3,11 +3,11 @@ import { mapTexts, visibleText } from '../../../node/src/lib/escape/terminal.ts'
 import { headlineOf } from '../../../node/src/load/judgement.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import type { NodeOutputs, StackOutputs } from '../outputs.ts';
-import type { Machine } from './google/compute.ts';
-import type { Inventory } from './google/inventory.ts';
-import type { StoredObject } from './google/storage.ts';
-import { recordLines } from './uploads/status-log.ts';
-import type { ClusterReport } from './tunnel/cluster-report.ts';
+import type { Machine } from '../google/compute.ts';
+import type { Inventory } from '../google/inventory.ts';
+import type { StoredObject } from '../google/storage.ts';
+import { recordLines } from '../operations/status-log.ts';
+import type { ClusterReport } from '../operations/stored-report.ts';
 import { describeProgress } from '../../../node/src/for-infra/commands.ts';
 import type { Printer } from './printer.ts';
 

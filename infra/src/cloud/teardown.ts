@@ -2,8 +2,8 @@ import { bucketOf, type StackOutputs } from '../outputs.ts';
 import { poolNetworkOf } from '../plan/pool-network.ts';
 import type { CloudContext } from './command.ts';
 import { outputsIfReadable, requireOwnProgram } from './deployed.ts';
-import type { BilledResource } from './google/compute.ts';
-import { unlessDisabled } from './google/requests.ts';
+import type { BilledResource } from '../google/compute.ts';
+import { unlessDisabled } from '../google/requests.ts';
 
 /** The details of a stack that the teardown needs, read before the stack is deleted. */
 export interface StackToDelete {

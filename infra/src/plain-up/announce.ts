@@ -1,7 +1,7 @@
 // Says whether an update starts a run, and why.
 import { visibleText } from '../../../node/src/lib/escape/terminal.ts';
-import { dateOf } from '../cloud/gate/describe.ts';
-import { hasTextOf, latestTest, ownTests, type StackVersions, type TestVersion } from '../cloud/uploads/stack-tests.ts';
+import { dateOf } from '../gate/describe.ts';
+import { hasTextOf, latestTest, ownTests, type StackVersions, type TestVersion } from '../gate/stack-tests.ts';
 import type { StackConfig } from '../config/schema.ts';
 import { isUnknown } from '../config/unknown.ts';
 import { identityMetadata, type TestIdentity } from '../plan/test-request.ts';

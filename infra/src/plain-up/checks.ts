@@ -9,7 +9,7 @@ import { healthObject, stopNameOf, variablesWarning } from '../../../node/src/fo
 import { readTextFile } from '../../../node/src/lib/text/read-text.ts';
 import { applyOverrides, withStackVariables } from '../../../node/src/load/editing.ts';
 import { planLimits } from '../../../node/src/load/plan/limits.ts';
-import { activeRunOf, requireMajority, requireSameAccount, requireSameSubnets } from '../cloud/checks.ts';
+import { activeRunOf, requireMajority, requireSameAccount, requireSameSubnets } from '../operations/checks.ts';
 import { configBucketOf, foundersObject } from '../components/buckets.ts';
 import { revisionsFolder } from '../components/cloud-run/discovery-bucket.ts';
 import type { StackConfig } from '../config/schema.ts';

@@ -5,22 +5,19 @@ import { DependencyResource, log, type Resource, runtime } from '@pulumi/pulumi'
 import { avoidExitDeadlock } from '../../../node/src/lib/process/exit-deadlock.ts';
 import type { Progress } from '../../../node/src/lib/progress.ts';
 import type { Credentials } from '../../../node/src/for-infra/google.ts';
-import type { CloudContext } from '../cloud/command.ts';
-import { computeOf } from '../cloud/google/compute.ts';
-import { endpointsOf } from '../cloud/google/endpoints.ts';
-import { poolsOf } from '../cloud/google/pools.ts';
-import { computeRequests, googleRest } from '../cloud/google/requests.ts';
-import { storageOf } from '../cloud/google/storage.ts';
+import type { StackContext } from '../operations/context.ts';
+import { computeOf } from '../google/compute.ts';
+import { endpointsOf } from '../google/endpoints.ts';
+import { poolsOf } from '../google/pools.ts';
+import { computeRequests, googleRest } from '../google/requests.ts';
+import { storageOf } from '../google/storage.ts';
 import { type Row, StatusLog, urnOf, type WaitStatus, withoutMarkup } from './display.ts';
 
 /** With this exit code, a program tells Pulumi that it has failed and has already said why. */
 export const failedAfterLogging = 32;
 
 /** What the program needs to check a stack and wait for its test. */
-export interface UpContext extends Pick<
-  CloudContext,
-  'compute' | 'pools' | 'storage' | 'nowMs' | 'unixMs' | 'pause' | 'signal'
-> {
+export interface UpContext extends StackContext {
   readonly isPreview: boolean;
   readonly progress: Progress;
   /** Resolves once Pulumi has the warning. A failed update drops the messages that are still on their way. */

@@ -1,7 +1,7 @@
 /** What plain `pulumi up` does when Google refuses a resource (docs/adr/0159-retries-within-one-update.md). */
 
 import { ErrorHook, type ErrorHookArgs, type ResourceTransformation, runtime } from '@pulumi/pulumi';
-import { isAfterCreation, isZoneError, propagationReasonOf, retryPausesSecs } from '../cloud/pulumi/provider-errors.ts';
+import { isAfterCreation, isZoneError, propagationReasonOf, retryPausesSecs } from '../google/provider-errors.ts';
 import type { StackConfig } from '../config/schema.ts';
 import { planCluster } from '../plan/cluster-plan.ts';
 import { zonesOf } from '../plan/regions.ts';

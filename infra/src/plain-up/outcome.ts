@@ -4,16 +4,16 @@ import { exitCodeMeanings, exitCodes } from '../../../node/src/lib/exit-codes.ts
 import { courseTexts } from '../../../node/src/load/judgement.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { filesDigest } from '../../../node/src/load/running.ts';
-import { comparisonLines, ownOutcome, testHeadline } from '../cloud/gate/describe.ts';
-import { type Judgement, judgeTest } from '../cloud/gate/judge-test.ts';
-import type { UploadOutcome } from '../cloud/results.ts';
-import { isOwnRun, withoutOwnRun } from '../cloud/uploads/deviation.ts';
-import type { TestVersion } from '../cloud/uploads/stack-tests.ts';
+import { comparisonLines, ownOutcome, testHeadline } from '../gate/describe.ts';
+import { type Judgement, judgeTest } from '../gate/judge-test.ts';
+import type { UploadOutcome } from '../operations/follow-upload.ts';
+import { isOwnRun, withoutOwnRun } from '../gate/deviation.ts';
+import type { TestVersion } from '../gate/stack-tests.ts';
 import { hasStrictBaseline } from '../config/gate.ts';
 import type { TestOutcome } from '../describe-stack.ts';
 import { linkPrefix } from '../outputs.ts';
 import { planObject } from '../plan/test-request.ts';
-import type { WantedTest } from '../stack-test/start.ts';
+import type { WantedTest } from './start-test.ts';
 import type { UpContext } from './context.ts';
 import { withoutMarkup } from './display.ts';
 

@@ -1,11 +1,11 @@
 import { unlessMissing } from '../../../node/src/for-infra/google.ts';
 import { shortList } from '../../../node/src/lib/collections.ts';
 import { visibleText } from '../../../node/src/lib/escape/terminal.ts';
-import { isStopped } from '../cloud/google/compute.ts';
-import type { PoolMachine } from '../cloud/google/pools.ts';
-import type { TestVersion } from '../cloud/uploads/stack-tests.ts';
-import { describeWakeCost, StackMachines } from '../cloud/wake/machines.ts';
-import { UploadWaker } from '../cloud/wake/upload-waker.ts';
+import { isStopped } from '../google/compute.ts';
+import type { PoolMachine } from '../google/pools.ts';
+import type { TestVersion } from '../gate/stack-tests.ts';
+import { describeWakeCost, StackMachines } from '../operations/wake/machines.ts';
+import { UploadWaker } from '../operations/wake/upload-waker.ts';
 import { configBucketOf } from '../components/buckets.ts';
 import { discoveryBucketOf, revisionsFolder } from '../components/cloud-run/discovery-bucket.ts';
 import type { StackConfig } from '../config/schema.ts';
@@ -14,7 +14,7 @@ import { costOf } from '../plan/cost.ts';
 import { poolNameOf } from '../plan/pool-network.ts';
 import { planObject, wakeFolder } from '../plan/test-request.ts';
 import type { DeclareObject } from '../program.ts';
-import { isEarlierTest, type WantedTest } from '../stack-test/start.ts';
+import { isEarlierTest, type WantedTest } from './start-test.ts';
 import { revisionProblem, unlessUnreadable } from './checks.ts';
 import type { UpContext } from './context.ts';
 

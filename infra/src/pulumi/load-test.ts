@@ -22,9 +22,9 @@ import { assumedResponseBytes, describeNodeCost } from '../plan/cost.ts';
 import { describeEgress } from '../plan/egress.ts';
 import type { Runtime } from '../plan/runtime.ts';
 import { deploy, type Deployment } from '../program.ts';
-import type { LoadTestArgs } from './args.ts';
+import type { LoadTestArgs } from '../args.ts';
 import { readContent } from './content.ts';
-import { configOf, defaultName, inTermsOfArguments, type ResolvedInputs, resolveInputs } from './inputs.ts';
+import { configOf, defaultName, inTermsOfArguments, type ResolvedInputs, resolveInputs } from '../inputs.ts';
 import { needsWait, onlyIfPassed } from './only-if-passed.ts';
 
 /**

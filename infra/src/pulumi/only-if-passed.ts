@@ -2,7 +2,7 @@ import { type Output, output, runtime, unknown } from '@pulumi/pulumi';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import type { Outputs } from '../describe-stack.ts';
 import { holdBack } from './hold-back.ts';
-import { resolveInputs } from './inputs.ts';
+import { resolveInputs } from '../inputs.ts';
 
 export const needsWait = 'passed: needs the result of the test; set wait to true';
 

@@ -4,7 +4,7 @@ import { all, type Input, type Output, runtime } from '@pulumi/pulumi';
 import { visibleText } from '../../../node/src/lib/escape/terminal.ts';
 import { withoutMarkup } from '../plain-up/display.ts';
 import { holdBack } from './hold-back.ts';
-import { resolveInputs } from './inputs.ts';
+import { resolveInputs } from '../inputs.ts';
 import { rolloutProblem } from './rollout.ts';
 
 /**

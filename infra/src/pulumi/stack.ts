@@ -2,7 +2,7 @@ import { getProject, getStack, log, RunError, runtime, secret } from '@pulumi/pu
 import { parseStackConfig, readValues, StackConfigError } from '../config/parse.ts';
 import type { Outputs } from '../describe-stack.ts';
 import { isPlainUp } from '../plain-up/context.ts';
-import type { LoadTestArgs } from './args.ts';
+import type { LoadTestArgs } from '../args.ts';
 import { LoadTest } from './load-test.ts';
 
 /** The load test of tutti's own program, whose arguments are the configuration of the stack. */

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
-import { type Api, endpointsOf } from '../../../infra/src/cloud/google/endpoints.ts';
+import { type Api, endpointsOf } from '../../../infra/src/google/endpoints.ts';
 import { outputOf } from '../../apps/support/install.ts';
 import { DiscoveryDocuments, type SentRequest } from '../../cloud/proof/discovery.ts';
 import { findDiscoveryDocuments } from '../../cloud/proof/tools.ts';

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import type { Storage as Library } from '@google-cloud/storage';
-import type { Storage, StoredVersion } from '../../../infra/src/cloud/google/storage.ts';
+import type { Storage, StoredVersion } from '../../../infra/src/google/storage.ts';
 import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
 import type { StorageClient } from '../../../node/src/integrations/google/storage/client.ts';
 import { type Clock, sleep } from '../../../node/src/lib/clock.ts';

@@ -1,6 +1,6 @@
 import { wake } from '../../../infra/src/boot/waker.ts';
-import { CloudFailure } from '../../../infra/src/cloud/failure.ts';
-import type { Compute, MachineLocation } from '../../../infra/src/cloud/google/compute.ts';
+import { CloudFailure } from '../../../infra/src/failure.ts';
+import type { Compute, MachineLocation } from '../../../infra/src/google/compute.ts';
 import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
 import { type Clock, sleep } from '../../../node/src/lib/clock.ts';
 import { machine as listed } from '../../support/cloud/fake-context.ts';

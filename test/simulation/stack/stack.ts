@@ -13,7 +13,7 @@ import { checkCloudPlan, type DeployedPlan, overridesOf, provisionsOf } from '..
 import { planCluster } from '../../../infra/src/plan/cluster-plan.ts';
 import { identityMetadata, type RequestPlace } from '../../../infra/src/plan/test-request.ts';
 import { settingsOf } from '../../../infra/src/program.ts';
-import { identityOf } from '../../../infra/src/stack-test/start.ts';
+import { identityOf } from '../../../infra/src/plain-up/start-test.ts';
 import { sleep } from '../../../node/src/lib/clock.ts';
 import { applyOverrides, type PlanOverrides } from '../../../node/src/load/editing.ts';
 import { checkPlanHere } from '../../../node/src/load/validate/check-plan.ts';

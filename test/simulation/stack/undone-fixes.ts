@@ -1,15 +1,15 @@
 import type { Edit } from '../../support/edited-sources.ts';
 
 const submitter = 'node/src/server/plan-source/plan-submitter.ts';
-const deviation = 'infra/src/cloud/uploads/deviation.ts';
+const deviation = 'infra/src/gate/deviation.ts';
 
 const joinsRun: Edit = [submitter, 'if (test === undefined) return true;', 'return true;'];
-const keepsFile: Edit = ['infra/src/stack-test/start.ts', 'stored?.md5 === md5Of(location)', 'true'];
+const keepsFile: Edit = ['infra/src/plain-up/start-test.ts', 'stored?.md5 === md5Of(location)', 'true'];
 const startsAtOnce: Edit = [submitter, 'stackJoinsWithinMs = 300_000', 'stackJoinsWithinMs = 0'];
 
 type Faults = Readonly<Record<string, { readonly foundAs: RegExp; readonly edits: readonly Edit[] }>>;
 
-const wake = 'infra/src/cloud/wake';
+const wake = 'infra/src/operations/wake';
 const fault = (foundAs: RegExp, ...edit: Edit): Faults[string] => ({ foundAs, edits: [edit] });
 
 /** The faults of sleep, waking and time limits, which the nights of a history find on their own. */
@@ -29,7 +29,12 @@ export const undoneAtNight: Faults = {
   },
   'destroy-wakes': fault(/needless start/, 'infra/src/plain-up/wake.ts', '!isEarlierTest(wanted, version)', 'true'),
   'stopping-machine-is-missed': fault(/no run|missing region/, `${wake}/machines.ts`, 'nowMs() < deadlineMs', 'false'),
-  'failed-start-is-final': fault(/missing region/, 'infra/src/cloud/results.ts', 'await wake?.()', 'undefined'),
+  'failed-start-is-final': fault(
+    /missing region/,
+    'infra/src/operations/follow-upload.ts',
+    'await wake?.()',
+    'undefined',
+  ),
   'majority-starts-alone': fault(
     /missing region/,
     'infra/src/cloud/commands/upload.ts',
@@ -40,8 +45,8 @@ export const undoneAtNight: Faults = {
   'restart-cuts-run-off': fault(/cut off/, `${wake}/time-limit.ts`, 'await whyBusy(machines)', 'null'),
 };
 
-const judge = 'infra/src/cloud/gate/judge-test.ts';
-const past = 'infra/src/stack-test/past-tests.ts';
+const judge = 'infra/src/gate/judge-test.ts';
+const past = 'infra/src/gate/past-tests.ts';
 
 /** The faults of the comparison with a baseline, which the histories of revisions find. */
 export const undoneInGate: Faults = {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { followUpload } from '../../../infra/src/cloud/results.ts';
+import { followUpload } from '../../../infra/src/operations/follow-upload.ts';
 import { uploadAndWake } from '../../../infra/src/cloud/commands/upload.ts';
 import { followRun } from '../../../node/src/cli/cluster/follow-run.ts';
 import { sleep } from '../../../node/src/lib/clock.ts';

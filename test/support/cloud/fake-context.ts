@@ -4,12 +4,12 @@ import { withLevel } from '../../../node/src/lib/progress.ts';
 import type { ClusterHealth } from '../../../node/src/server/api/health.ts';
 import type { CloudContext } from '../../../infra/src/cloud/command.ts';
 import type { Engine } from '../../../infra/src/cloud/pulumi/engine.ts';
-import type { Compute, Machine } from '../../../infra/src/cloud/google/compute.ts';
-import type { Inventory } from '../../../infra/src/cloud/google/inventory.ts';
-import type { ProjectFacts } from '../../../infra/src/cloud/google/project.ts';
+import type { Compute, Machine } from '../../../infra/src/google/compute.ts';
+import type { Inventory } from '../../../infra/src/google/inventory.ts';
+import type { ProjectFacts } from '../../../infra/src/google/project.ts';
 import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
-import type { Secrets } from '../../../infra/src/cloud/google/secrets.ts';
-import type { Storage, StoredVersion } from '../../../infra/src/cloud/google/storage.ts';
+import type { Secrets } from '../../../infra/src/google/secrets.ts';
+import type { Storage, StoredVersion } from '../../../infra/src/google/storage.ts';
 import { parseStackConfig } from '../../../infra/src/config/parse.ts';
 import { stackOutputs } from './outputs.ts';
 

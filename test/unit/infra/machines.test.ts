@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { up } from '../../../infra/src/cloud/commands/up.ts';
 import { examineProject } from '../../../infra/src/cloud/doctor/examine.ts';
-import type { Quota } from '../../../infra/src/cloud/google/compute.ts';
+import type { Quota } from '../../../infra/src/google/compute.ts';
 import { parseStackConfig } from '../../../infra/src/config/parse.ts';
 import type { StackConfig } from '../../../infra/src/config/schema.ts';
 import { costOf, describeNodeCost } from '../../../infra/src/plan/cost.ts';

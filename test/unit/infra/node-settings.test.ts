@@ -7,7 +7,7 @@ import { issueCertificate, makeAuthority } from '../../../node/src/lib/net/certi
 import { definitionOf } from '../../../infra/src/cloud/stacks/flags.ts';
 import { readPlanValues } from '../../../infra/src/plan-file.ts';
 import { identityProblems, natWarnings } from '../../../infra/src/plan-limits.ts';
-import { unreachableHosts } from '../../../infra/src/cloud/plan-hosts.ts';
+import { unreachableHosts } from '../../../infra/src/operations/plan-hosts.ts';
 import { settingKinds } from '../../../node/src/cli/temporary-cluster/setting-kinds.ts';
 import { parsePlan } from '../../../node/src/load/plan/parse.ts';
 import type { Plan } from '../../../node/src/load/plan/plan.ts';

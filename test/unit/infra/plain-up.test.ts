@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { Compute } from '../../../infra/src/cloud/google/compute.ts';
+import type { Compute } from '../../../infra/src/google/compute.ts';
 import type { StackConfig } from '../../../infra/src/config/schema.ts';
 import type { WaitStatus } from '../../../infra/src/plain-up/display.ts';
 import { updateHooks } from '../../../infra/src/plain-up/hooks.ts';

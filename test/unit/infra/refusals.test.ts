@@ -2,12 +2,12 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { cloudRunFindings } from '../../../infra/src/cloud/doctor/cloud-run-quotas.ts';
 import { checkPolicies } from '../../../infra/src/cloud/doctor/policies.ts';
-import type { Machine } from '../../../infra/src/cloud/google/compute.ts';
-import { requireUsableMachineType } from '../../../infra/src/cloud/machine-type.ts';
+import type { Machine } from '../../../infra/src/google/compute.ts';
+import { requireUsableMachineType } from '../../../infra/src/operations/machine-type.ts';
 import { parseStackConfig } from '../../../infra/src/config/parse.ts';
 import type { StackConfig } from '../../../infra/src/config/schema.ts';
 import { errorHandler, errorHandling } from '../../../infra/src/plain-up/on-error.ts';
-import { inTermsOfArguments } from '../../../infra/src/pulumi/inputs.ts';
+import { inTermsOfArguments } from '../../../infra/src/inputs.ts';
 import { fakeContext } from '../../support/cloud/fake-context.ts';
 import { graphOf } from './mock-engine.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { loadStackPlan } from '../../../infra/src/plan-file.ts';
 import { identityMetadata, requestObject } from '../../../infra/src/plan/test-request.ts';
-import { identityOf, startTest } from '../../../infra/src/stack-test/start.ts';
+import { identityOf, startTest } from '../../../infra/src/plain-up/start-test.ts';
 import { systemClock } from '../../../node/src/lib/clock.ts';
 import { filesNamedIn } from '../../../node/src/load/plan/files/named-files.ts';
 import { LargeFiles } from '../../../node/src/server/large-files/large-files.ts';

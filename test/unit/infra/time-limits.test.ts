@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { StackMachines, type WakeableStack } from '../../../infra/src/cloud/wake/machines.ts';
-import { makeTimeFor } from '../../../infra/src/cloud/wake/time-limit.ts';
+import { StackMachines, type WakeableStack } from '../../../infra/src/operations/wake/machines.ts';
+import { makeTimeFor } from '../../../infra/src/operations/wake/time-limit.ts';
 import { stopSchedule } from '../../../infra/src/plan/stop-schedule.ts';
 import { checkPlanHere } from '../../../node/src/load/validate/check-plan.ts';
 import { timeLimitWarnings } from '../../../node/src/server/plan-source/plan-submitter.ts';

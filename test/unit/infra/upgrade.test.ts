@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Machine } from '../../../infra/src/cloud/google/compute.ts';
+import type { Machine } from '../../../infra/src/google/compute.ts';
 import type { StackConfig } from '../../../infra/src/config/schema.ts';
 import type { TestOutcome } from '../../../infra/src/describe-stack.ts';
 import type { UpContext } from '../../../infra/src/plain-up/context.ts';
@@ -8,7 +8,7 @@ import { loadStackPlan } from '../../../infra/src/plan-file.ts';
 import { planCluster } from '../../../infra/src/plan/cluster-plan.ts';
 import { poolNameOf } from '../../../infra/src/plan/pool-network.ts';
 import { identityMetadata } from '../../../infra/src/plan/test-request.ts';
-import { identityOf } from '../../../infra/src/stack-test/start.ts';
+import { identityOf } from '../../../infra/src/plain-up/start-test.ts';
 import { allOf, cloudRunConfig, config, machine } from '../../support/cloud/fake-context.ts';
 import { ScriptedLeader } from '../../support/cloud/scripted-leader.ts';
 

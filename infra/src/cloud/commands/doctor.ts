@@ -4,7 +4,7 @@ import type { StackConfig } from '../../config/schema.ts';
 import type { CloudCommand, CloudContext, CommandOptions } from '../command.ts';
 import { examineProject, findingLines, localFindings } from '../doctor/examine.ts';
 import { type Diagnosis, missing, ok } from '../doctor/diagnosis.ts';
-import { CloudFailure } from '../failure.ts';
+import { CloudFailure } from '../../failure.ts';
 import { checkPlanFlags, definesStack, definitionOf, planFlags, stackFlags } from '../stacks/flags.ts';
 
 /** Checks everything that `up` depends on, and shows for each problem the command that fixes it. Changes nothing. */

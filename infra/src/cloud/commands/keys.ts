@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { type CloudCommand, type CommandOptions, textOf } from '../command.ts';
 import { deployedStack } from '../deployed.ts';
-import { CloudFailure } from '../failure.ts';
+import { CloudFailure } from '../../failure.ts';
 import { type AuthorityStep, authoritySteps } from '../keys/steps.ts';
 import type { NodeSecret } from '../keys/upload.ts';
 import type { StackOutputs } from '../../outputs.ts';

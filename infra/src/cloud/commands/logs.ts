@@ -2,9 +2,9 @@ import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import type { NodeOutputs, StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf } from '../command.ts';
 import { locationOf, deployedStack, machinesOf, nodeNamed } from '../deployed.ts';
-import { CloudFailure } from '../failure.ts';
-import { mayBeRunning } from '../google/compute.ts';
-import type { LogEntry } from '../google/logging.ts';
+import { CloudFailure } from '../../failure.ts';
+import { mayBeRunning } from '../../google/compute.ts';
+import type { LogEntry } from '../../google/logging.ts';
 
 const pollMs = 5_000;
 /** Cloud Logging shows entries some seconds late, so each request covers the last minute again. */

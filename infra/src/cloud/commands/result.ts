@@ -4,19 +4,25 @@ import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { exitCodeOf } from '../../../../node/src/load/judgement.ts';
 import { bucketOf, objectOf, type StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf, textOf, textsOf } from '../command.ts';
-import { CloudFailure } from '../failure.ts';
-import { comparisonLines, ownOutcome, testHeadline } from '../gate/describe.ts';
-import { earlierOutcome } from '../gate/earlier-outcome.ts';
-import { judgeTest } from '../gate/judge-test.ts';
-import { unlessRefused } from '../google/requests.ts';
-import type { StoredObject } from '../google/storage.ts';
-import { awaitResult } from '../results.ts';
+import { CloudFailure } from '../../failure.ts';
+import { comparisonLines, ownOutcome, testHeadline } from '../../gate/describe.ts';
+import { earlierOutcome } from '../../gate/earlier-outcome.ts';
+import { judgeTest } from '../../gate/judge-test.ts';
+import { unlessRefused } from '../../google/requests.ts';
+import type { StoredObject } from '../../google/storage.ts';
+import { awaitResult } from '../../operations/follow-upload.ts';
 import { findKeptBucket } from '../stacks/kept-results.ts';
-import { isOwnRun, withoutOwnRun } from '../uploads/deviation.ts';
+import { isOwnRun, withoutOwnRun } from '../../gate/deviation.ts';
 import { awaitRun } from '../uploads/save-run.ts';
-import { latestTest, readVersions } from '../uploads/stack-tests.ts';
-import { readStateOf, recordLines, runOf, StatusLog } from '../uploads/status-log.ts';
-import { readIncomplete, readResult, resultNameOf, resultNames, type StoredResult } from '../uploads/stored-results.ts';
+import { latestTest, readVersions } from '../../gate/stack-tests.ts';
+import { readStateOf, recordLines, runOf, StatusLog } from '../../operations/status-log.ts';
+import {
+  readIncomplete,
+  readResult,
+  resultNameOf,
+  resultNames,
+  type StoredResult,
+} from '../../operations/stored-results.ts';
 import { currentUpload } from '../uploads/upload-plan.ts';
 
 interface ResultSource {

@@ -3,14 +3,15 @@ import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { objectOf, type StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf, requireConfirmation } from '../command.ts';
 import { deployedStack, locationOf } from '../deployed.ts';
-import { CloudFailure } from '../failure.ts';
-import { isStopped } from '../google/compute.ts';
-import { askNode, isActive, type NodeReport } from '../tunnel/cluster-report.ts';
+import { CloudFailure } from '../../failure.ts';
+import { isStopped } from '../../google/compute.ts';
+import { isActive } from '../../operations/stored-report.ts';
+import { askNode, type NodeReport } from '../tunnel/cluster-report.ts';
 import { waitForCluster } from '../tunnel/wait-for-cluster.ts';
-import { restartTogether } from '../upgrade/full-stop.ts';
-import { oldMachines, outdatedProblem } from '../upgrade/old-nodes.ts';
-import { hasOpenTest } from '../uploads/stack-tests.ts';
-import { type NodeMachine, StackMachines } from '../wake/machines.ts';
+import { restartTogether } from '../full-stop.ts';
+import { oldMachines, outdatedProblem } from '../../operations/old-nodes.ts';
+import { hasOpenTest } from '../../gate/stack-tests.ts';
+import { type NodeMachine, StackMachines } from '../../operations/wake/machines.ts';
 import { bringUp } from './up.ts';
 
 /** Brings a new build or new settings to every node while the cluster keeps running, or with a full stop if it must. */

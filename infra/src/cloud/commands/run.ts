@@ -3,13 +3,13 @@ import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { bucketOf } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, textsOf, requireConfirmation } from '../command.ts';
 import { upWithRetries } from '../pulumi/retry.ts';
-import { CloudFailure } from '../failure.ts';
+import { CloudFailure } from '../../failure.ts';
 import { saveEvidence } from '../run/evidence.ts';
 import { describeRun, prepareRun } from '../run/prepare.ts';
 import { submitToStack } from '../run/submit.ts';
 import { stackFlags } from '../stacks/flags.ts';
 import { describeRemains, stackToDelete, isFree, tearDown } from '../teardown.ts';
-import { isRecord } from '../uploads/status-log.ts';
+import { isRecord } from '../../operations/status-log.ts';
 
 /** The clock of this machine may be ahead of Google's. */
 const clockErrorMs = 60_000;

@@ -2,14 +2,14 @@ import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { bucketOf, objectOf, type StackOutputs } from '../../outputs.ts';
 import type { CloudCommand, CloudContext } from '../command.ts';
 import { locationOf, deployedStack, machinesOf } from '../deployed.ts';
-import { type Machine, mayBeRunning } from '../google/compute.ts';
-import type { Inventory } from '../google/inventory.ts';
+import { type Machine, mayBeRunning } from '../../google/compute.ts';
+import type { Inventory } from '../../google/inventory.ts';
 import { askCluster } from '../tunnel/cluster-report.ts';
-import { readStateOf, StatusLog } from '../uploads/status-log.ts';
+import { readStateOf, StatusLog } from '../../operations/status-log.ts';
 import { uploadOf } from '../uploads/upload-plan.ts';
-import { readResult, resultNames } from '../uploads/stored-results.ts';
-import { oldNodesProblem } from '../upgrade/old-nodes.ts';
-import { StackMachines } from '../wake/machines.ts';
+import { readResult, resultNames } from '../../operations/stored-results.ts';
+import { oldNodesProblem } from '../../operations/old-nodes.ts';
+import { StackMachines } from '../../operations/wake/machines.ts';
 import { joinStatus, type StatusSources, statusLines } from '../status.ts';
 
 /** Shows what Compute Engine, the buckets and the cluster itself report about a stack. */

@@ -1,9 +1,9 @@
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { type CloudCommand, numberOf, textOf } from '../command.ts';
 import { deployedStack, runningNodes } from '../deployed.ts';
-import { CloudFailure } from '../failure.ts';
+import { CloudFailure } from '../../failure.ts';
 import { answerTimeoutMs, requestStop } from '../uploads/request-stop.ts';
-import { recordLines } from '../uploads/status-log.ts';
+import { recordLines } from '../../operations/status-log.ts';
 
 /** Stops a run through the config bucket, and prints the leader's answer. */
 export const stop: CloudCommand = {

@@ -2,8 +2,8 @@ import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import type { NodeOutputs, StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf } from '../command.ts';
 import { apiOf, deployedStack, machinesOf, nodeNamed } from '../deployed.ts';
-import { CloudFailure } from '../failure.ts';
-import { mayBeRunning } from '../google/compute.ts';
+import { CloudFailure } from '../../failure.ts';
+import { mayBeRunning } from '../../google/compute.ts';
 
 /** Forwards a local port to the API of a node until the user interrupts. */
 export const tunnel: CloudCommand = {

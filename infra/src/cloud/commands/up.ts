@@ -1,6 +1,6 @@
 import { type ExitCode, exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { objectOf, type StackOutputs } from '../../outputs.ts';
-import { activeRunOf, requireMajority, requireSameAccount, requireSameSubnets } from '../checks.ts';
+import { activeRunOf, requireMajority, requireSameAccount, requireSameSubnets } from '../../operations/checks.ts';
 import {
   type CloudCommand,
   type CloudContext,
@@ -15,16 +15,16 @@ import { monitoringFindings } from '../doctor/monitoring.ts';
 import { networkFindings } from '../doctor/network.ts';
 import { describeChanges } from '../pulumi/events.ts';
 import { upWithRetries } from '../pulumi/retry.ts';
-import { CloudFailure } from '../failure.ts';
-import { isStopped } from '../google/compute.ts';
-import { unlessRefused } from '../google/requests.ts';
-import { requireUsableMachineType } from '../machine-type.ts';
+import { CloudFailure } from '../../failure.ts';
+import { isStopped } from '../../google/compute.ts';
+import { unlessRefused } from '../../google/requests.ts';
+import { requireUsableMachineType } from '../../operations/machine-type.ts';
 import { grantLines } from '../run/invokers.ts';
 import { checkPlanFlags, definesStack, definitionOf, planFlags, stackFlags } from '../stacks/flags.ts';
 import { waitUntilFormed } from '../tunnel/wait-for-cluster.ts';
-import { oldNodesProblem } from '../upgrade/old-nodes.ts';
-import { hasOpenTest } from '../uploads/stack-tests.ts';
-import { StackMachines } from '../wake/machines.ts';
+import { oldNodesProblem } from '../../operations/old-nodes.ts';
+import { hasOpenTest } from '../../gate/stack-tests.ts';
+import { StackMachines } from '../../operations/wake/machines.ts';
 
 /** Runs `pulumi up`, then waits for the cluster to form. */
 export const up: CloudCommand = {

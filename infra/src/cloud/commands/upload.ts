@@ -12,20 +12,20 @@ import { describeNat } from '../../plan/cost.ts';
 import { describeEgress } from '../../plan/egress.ts';
 import { type DeployedPlan, loadCloudPlan } from '../../plan-file.ts';
 import { reachOf } from '../../plan/network.ts';
-import { hostWarnings } from '../plan-hosts.ts';
+import { hostWarnings } from '../../operations/plan-hosts.ts';
 import { natWarnings } from '../../plan-limits.ts';
 import { type CloudCommand, type CloudContext, numberOf, textsOf } from '../command.ts';
 import { deployedStack } from '../deployed.ts';
-import { isStopped } from '../google/compute.ts';
-import { awaitResult, type FollowedUpload } from '../results.ts';
-import { requireNewNodes, requireNewRun } from '../upgrade/old-nodes.ts';
+import { isStopped } from '../../google/compute.ts';
+import { awaitResult, type FollowedUpload } from '../../operations/follow-upload.ts';
+import { requireNewNodes, requireNewRun } from '../../operations/old-nodes.ts';
 import { profileWarnings, withUploadProfile } from '../uploads/profiles.ts';
 import { type UploadedPlan, uploadPlan } from '../uploads/upload-plan.ts';
 import { explicitVariables, withUploadVariables } from '../uploads/variables.ts';
-import { StackMachines } from '../wake/machines.ts';
-import { makeTimeFor } from '../wake/time-limit.ts';
-import { explainSilence } from '../wake/silent-nodes.ts';
-import { UploadWaker } from '../wake/upload-waker.ts';
+import { StackMachines } from '../../operations/wake/machines.ts';
+import { makeTimeFor } from '../../operations/wake/time-limit.ts';
+import { explainSilence } from '../../operations/wake/silent-nodes.ts';
+import { UploadWaker } from '../../operations/wake/upload-waker.ts';
 
 /**
  * Time beyond the plan's own duration: for the leader to find the plan, prepare the run, drain requests and upload the

@@ -4,8 +4,8 @@ import { poolNetworkOf } from '../../plan/pool-network.ts';
 import { schedulerRegionOf } from '../../plan/regions.ts';
 import { type CloudRunRuntime, usesScheduler } from '../../plan/runtime.ts';
 import type { CloudContext } from '../command.ts';
-import type { QuotaLimit } from '../google/project.ts';
-import { unlessRefused } from '../google/requests.ts';
+import type { QuotaLimit } from '../../google/project.ts';
+import { unlessRefused } from '../../google/requests.ts';
 import { checked, type Diagnosis, missing, ok, unknown, warning } from './diagnosis.ts';
 import { quotaCommand } from './quotas.ts';
 

@@ -1,5 +1,5 @@
 import type { GoogleFailure } from '../../../../node/src/for-infra/google.ts';
-import { isErrorResponse } from '../google/requests.ts';
+import { isErrorResponse } from '../../google/requests.ts';
 
 /** The outcome of one check. `unknown` means that the check was not possible; `up` may still work. A `warning` stops nothing. */
 export interface Diagnosis {

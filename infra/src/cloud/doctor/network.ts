@@ -12,9 +12,9 @@ import {
 import { poolNetworkOf } from '../../plan/pool-network.ts';
 import { needsInternet } from '../../plan/registry.ts';
 import type { CloudContext } from '../command.ts';
-import { lastPart } from '../google/inventory.ts';
-import type { NatGateway, Subnet } from '../google/network-facts.ts';
-import { isDenied, isErrorResponse } from '../google/requests.ts';
+import { lastPart } from '../../google/inventory.ts';
+import type { NatGateway, Subnet } from '../../google/network-facts.ts';
+import { isDenied, isErrorResponse } from '../../google/requests.ts';
 import { type Diagnosis, missing, ok, unknown, warning } from './diagnosis.ts';
 import { grantCommand } from './rights.ts';
 

@@ -2,7 +2,7 @@ import type { StackConfig } from '../../config/schema.ts';
 import { type Reference, subnetsOf } from '../../plan/network.ts';
 import { schedulerRegionOf } from '../../plan/regions.ts';
 import { usesScheduler } from '../../plan/runtime.ts';
-import type { OrganizationPolicy } from '../google/project.ts';
+import type { OrganizationPolicy } from '../../google/project.ts';
 import { type Diagnosis, missing, ok, unknown } from './diagnosis.ts';
 
 type Rules = OrganizationPolicy['rules'];

@@ -2,7 +2,7 @@ import type { StackConfig } from '../../config/schema.ts';
 import { bootDiskGib } from '../../plan/cost.ts';
 import { machineSpecOf } from '../../plan/machines.ts';
 import { createsAddresses } from '../../plan/network.ts';
-import type { Quota } from '../google/compute.ts';
+import type { Quota } from '../../google/compute.ts';
 import { type Diagnosis, missing, ok, unknown, warning } from './diagnosis.ts';
 
 export type QuotaNeeds = Readonly<Record<string, number>>;

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { issueCertificate } from '../../../../node/src/lib/net/certificates.ts';
-import type { Secrets } from '../google/secrets.ts';
+import type { Secrets } from '../../google/secrets.ts';
 import type { Authorities } from './authorities.ts';
 
 const nodeDays = 365;

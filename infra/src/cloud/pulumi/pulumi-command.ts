@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { homedir } from 'node:os';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
 import type { PulumiCommand } from '@pulumi/pulumi/automation/index.js';
-import { CloudFailure } from '../failure.ts';
+import { CloudFailure } from '../../failure.ts';
 import type { ProgressListener } from './engine.ts';
 
 /** The oldest version that the program is tested with. */

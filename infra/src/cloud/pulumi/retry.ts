@@ -1,6 +1,6 @@
 import type { CloudContext } from '../command.ts';
 import type { ProgressListener } from './engine.ts';
-import { retryPausesSecs, transientReasonOf } from './provider-errors.ts';
+import { retryPausesSecs, transientReasonOf } from '../../google/provider-errors.ts';
 import { ZoneFallback } from './zones.ts';
 
 /** Runs `pulumi up`, and continues it after a transient failure or in another zone. Rejects as `Engine.up` does. */

@@ -1,9 +1,9 @@
 import type { StackConfig } from '../../config/schema.ts';
 import { planCluster, type PlannedNode } from '../../plan/cluster-plan.ts';
 import { zonesOf } from '../../plan/regions.ts';
-import { CloudFailure } from '../failure.ts';
+import { CloudFailure } from '../../failure.ts';
 import type { Engine, ProgressListener } from './engine.ts';
-import { isZoneError } from './provider-errors.ts';
+import { isZoneError } from '../../google/provider-errors.ts';
 
 type PlacedNode = PlannedNode & { readonly isUsed: boolean };
 

@@ -4,9 +4,10 @@ import type { StackConfig } from '../../config/schema.ts';
 import { planCluster, type PlannedNode } from '../../plan/cluster-plan.ts';
 import { poolNameOf } from '../../plan/pool-network.ts';
 import type { CloudContext } from '../command.ts';
-import type { Machine } from '../google/compute.ts';
-import type { LogEntry } from '../google/logging.ts';
-import { askCluster, type ClusterReport } from '../tunnel/cluster-report.ts';
+import type { Machine } from '../../google/compute.ts';
+import type { LogEntry } from '../../google/logging.ts';
+import type { ClusterReport } from '../../operations/stored-report.ts';
+import { askCluster } from '../tunnel/cluster-report.ts';
 import type { PreparedRun } from './prepare.ts';
 import { type NodeEvidence, whatStandsOut } from './failure-summary.ts';
 

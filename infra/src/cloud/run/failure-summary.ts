@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { parseJson } from '../../../../node/src/lib/text/parse-json.ts';
 import { bootFailureIn } from '../../boot/report.ts';
-import type { LogEntry } from '../google/logging.ts';
+import type { LogEntry } from '../../google/logging.ts';
 
 /** What is known about a node after a failure. */
 export interface NodeEvidence {

@@ -1,7 +1,7 @@
 import type { StackConfig } from '../../config/schema.ts';
 import { planCluster } from '../../plan/cluster-plan.ts';
 import type { CloudContext, CommandOptions } from '../command.ts';
-import { CloudFailure } from '../failure.ts';
+import { CloudFailure } from '../../failure.ts';
 
 /** How long `run` waits for the user to grant the role. The nodes' time limit allows for it. */
 export const grantingMinutes = 15;

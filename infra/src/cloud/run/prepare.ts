@@ -17,7 +17,7 @@ import { monitoringRole } from '../../plan/monitoring.ts';
 import { reachOf } from '../../plan/network.ts';
 import { describeEgress } from '../../plan/egress.ts';
 import { checkCloudPlan, type DeployedPlan, provisionsOf, readPlanValues } from '../../plan-file.ts';
-import { hostWarnings, unreachableHosts } from '../plan-hosts.ts';
+import { hostWarnings, unreachableHosts } from '../../operations/plan-hosts.ts';
 import {
   googleAudiencesIn,
   identityProblems,
@@ -27,7 +27,7 @@ import {
 } from '../../plan-limits.ts';
 import { type CloudContext, type CommandOptions, textsOf } from '../command.ts';
 import { examineProject, findingLines, localFindings } from '../doctor/examine.ts';
-import { CloudFailure, orInputFailure } from '../failure.ts';
+import { CloudFailure, orInputFailure } from '../../failure.ts';
 import { definitionOf } from '../stacks/flags.ts';
 import type { OwnStack, StackDefinition } from '../stacks/own-stacks.ts';
 import { withUploadProfile } from '../uploads/profiles.ts';

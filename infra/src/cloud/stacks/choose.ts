@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type CloudCommand, type CommandOptions, textOf } from '../command.ts';
-import { CloudFailure } from '../failure.ts';
+import { CloudFailure } from '../../failure.ts';
 import { definesStack, definitionOf } from './flags.ts';
 import { defaultStackName, deletedStacksIn, OwnStack, ownStacksIn } from './own-stacks.ts';
 

@@ -3,7 +3,7 @@ import { parseStackConfig, StackConfigError } from '../../config/parse.ts';
 import { isFileSetting, mayBeSecret, settingKinds } from '../../../../node/src/for-infra/settings.ts';
 import { orNull } from '../../../../node/src/lib/or-null.ts';
 import { type CloudCommand, type CommandOptions, textOf, textsOf } from '../command.ts';
-import { CloudFailure } from '../failure.ts';
+import { CloudFailure } from '../../failure.ts';
 import type { StackDefinition } from './own-stacks.ts';
 
 /** The options that define a stack without Pulumi's commands. */

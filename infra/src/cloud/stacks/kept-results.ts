@@ -1,8 +1,8 @@
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { planCluster } from '../../plan/cluster-plan.ts';
 import type { CloudContext } from '../command.ts';
-import { CloudFailure } from '../failure.ts';
-import { isDenied } from '../google/requests.ts';
+import { CloudFailure } from '../../failure.ts';
+import { isDenied } from '../../google/requests.ts';
 
 /**
  * Returns the results bucket of the last deployment of a stack that is not deployed now. Its name has a random suffix,

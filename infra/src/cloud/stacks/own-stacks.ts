@@ -8,7 +8,7 @@ import { replaceFile } from '../../../../node/src/lib/files/replace-file.ts';
 import { readStateFile } from '../../../../node/src/lib/files/state-file.ts';
 import { startTimeOf } from '../../../../node/src/lib/process/start-time.ts';
 import type { StackConfig } from '../../config/schema.ts';
-import { CloudFailure } from '../failure.ts';
+import { CloudFailure } from '../../failure.ts';
 
 /** The Pulumi program: TypeScript in a clone, and compiled in the package. */
 const program = fileURLToPath(new URL(`../../../index${extname(import.meta.url)}`, import.meta.url));

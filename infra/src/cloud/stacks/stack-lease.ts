@@ -5,8 +5,8 @@ import { GoogleFailure, isTransient, unlessMissing } from '../../../../node/src/
 import { backoffMs, sharedServiceBackoff, withRetries } from '../../../../node/src/lib/async/backoff.ts';
 import { orNull } from '../../../../node/src/lib/or-null.ts';
 import type { CloudContext } from '../command.ts';
-import { CloudFailure } from '../failure.ts';
-import type { Storage } from '../google/storage.ts';
+import { CloudFailure } from '../../failure.ts';
+import type { Storage } from '../../google/storage.ts';
 import type { StackFiles } from './own-stacks.ts';
 
 export const renewEveryMs = 10_000;

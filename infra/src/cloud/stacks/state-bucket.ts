@@ -6,7 +6,7 @@ import type { ExitCode } from '../../../../node/src/lib/exit-codes.ts';
 import { LastMessage } from '../../../../node/src/lib/log-throttle.ts';
 import { stackSchema } from '../../config/schema.ts';
 import { type CloudCommand, type CloudContext, type CommandOptions, textOf } from '../command.ts';
-import { CloudFailure } from '../failure.ts';
+import { CloudFailure } from '../../failure.ts';
 import type { Engine } from '../pulumi/engine.ts';
 import { definesStack } from './flags.ts';
 import { OwnStack, stacksFolder } from './own-stacks.ts';

@@ -1,23 +1,13 @@
 import type { ClusterHealth } from '../../../../node/src/for-infra/nodes.ts';
 import { type NodeRequest, type RunProgress, sendRequest, tokenOf } from '../../../../node/src/for-infra/commands.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
-import { type NodeOutputs, objectOf, type StackOutputs } from '../../outputs.ts';
+import { type NodeOutputs, type StackOutputs } from '../../outputs.ts';
 import type { CloudContext } from '../command.ts';
 import { locationOf } from '../deployed.ts';
-import { CloudFailure } from '../failure.ts';
-import { unlessMissing } from '../../../../node/src/for-infra/google.ts';
-import type { Storage } from '../google/storage.ts';
+import { CloudFailure } from '../../failure.ts';
+import { type ClusterReport, storedReport } from '../../operations/stored-report.ts';
 
 const responseTimeoutMs = 5_000;
-/** The leader writes its report every five seconds. The limit is higher, because this machine's clock may be off. */
-const maxAgeMs = 60_000;
-
-/** What one node reports about the cluster. */
-export interface ClusterReport {
-  readonly health: ClusterHealth;
-  /** Null before the first run, and without a leader. */
-  readonly run: RunProgress | null;
-}
 
 export interface NodeReport extends ClusterReport {
   /** The newest log format that the node reads. */
@@ -35,21 +25,6 @@ export async function fetchReport(url: string): Promise<ClusterReport> {
     throw thrown;
   }
 }
-
-/** Reads the report that the leader keeps in a bucket on Cloud Run. Rejects with a CloudFailure if none is recent. */
-export async function storedReport(storage: Storage, url: string): Promise<ClusterReport> {
-  const { bucket, object } = objectOf(url);
-  const text = await unlessMissing(storage.read(bucket, object));
-  if (text === null) throw new CloudFailure('no leader has reported yet');
-  const { written_at: writtenAt, health, run } = JSON.parse(text) as ClusterReport & { readonly written_at: string };
-  if (Date.now() - Date.parse(writtenAt) > maxAgeMs)
-    throw new CloudFailure(`no leader has reported since ${writtenAt}`);
-  return { health, run };
-}
-
-/** Whether a run has been submitted and has not ended. */
-export const isActive = (run: RunProgress | null): boolean =>
-  run !== null && run.state !== 'finished' && run.state !== 'aborted';
 
 /**
  * Asks these nodes one after the other until one reports; on Cloud Run, reads the report of the leader. Rejects

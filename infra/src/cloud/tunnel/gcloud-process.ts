@@ -2,7 +2,7 @@ import { type ChildProcessByStdio, spawn, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { CloudFailure } from '../failure.ts';
+import { CloudFailure } from '../../failure.ts';
 
 const isWindows = process.platform === 'win32';
 

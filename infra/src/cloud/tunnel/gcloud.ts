@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { freePort } from '../../../../node/src/lib/net/loopback.ts';
-import { CloudFailure } from '../failure.ts';
+import { CloudFailure } from '../../failure.ts';
 import { endGcloud, startGcloud } from './gcloud-process.ts';
 import type { ApiLocation, Tunnels, Tunnel } from './tunnel.ts';
 

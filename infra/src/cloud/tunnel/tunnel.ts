@@ -1,4 +1,4 @@
-import type { MachineLocation } from '../google/compute.ts';
+import type { MachineLocation } from '../../google/compute.ts';
 
 /** The Cloud Run service that passes requests on to the leader. */
 interface RelayLocation {

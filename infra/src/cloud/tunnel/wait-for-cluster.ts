@@ -3,10 +3,11 @@ import { LastMessage } from '../../../../node/src/lib/log-throttle.ts';
 import type { NodeOutputs, StackOutputs } from '../../outputs.ts';
 import type { CloudContext } from '../command.ts';
 import { locationOf, runningNodes } from '../deployed.ts';
-import { CloudFailure } from '../failure.ts';
-import { StackMachines } from '../wake/machines.ts';
-import { explainEveryMs, explainSilence, patienceMs } from '../wake/silent-nodes.ts';
-import { type ClusterReport, fetchReport, storedReport } from './cluster-report.ts';
+import { CloudFailure } from '../../failure.ts';
+import { StackMachines } from '../../operations/wake/machines.ts';
+import { explainEveryMs, explainSilence, patienceMs } from '../../operations/wake/silent-nodes.ts';
+import { type ClusterReport, storedReport } from '../../operations/stored-report.ts';
+import { fetchReport } from './cluster-report.ts';
 import type { Tunnel } from './tunnel.ts';
 
 const pollMs = 2_000;

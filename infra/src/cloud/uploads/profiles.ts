@@ -1,7 +1,7 @@
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import type { StackOutputs } from '../../outputs.ts';
 import { type CloudContext, type CommandOptions, textOf } from '../command.ts';
-import { CloudFailure } from '../failure.ts';
+import { CloudFailure } from '../../failure.ts';
 
 /**
  * Adds the stack's tutti:uploadProfile to the options, so that the plan is checked as the nodes will run it. Throws

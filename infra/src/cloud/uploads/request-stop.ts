@@ -2,8 +2,8 @@ import { statusFolder, type StatusRecord, stopNameOf } from '../../../../node/sr
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { bucketOf, type NodeOutputs, objectOf, type StackOutputs } from '../../outputs.ts';
 import type { CloudContext } from '../command.ts';
-import { CloudFailure } from '../failure.ts';
-import { StatusLog, writtenSince } from './status-log.ts';
+import { CloudFailure } from '../../failure.ts';
+import { StatusLog, writtenSince } from '../../operations/status-log.ts';
 
 const pollMs = 1_000;
 /** Between runs, the leader looks for a request every ten seconds, and an election may come in between. */

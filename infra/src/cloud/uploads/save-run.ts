@@ -1,13 +1,12 @@
-import { statusFolder, type StatusRecord } from '../../../../node/src/for-infra/nodes.ts';
 import { visibleLines } from '../../../../node/src/lib/escape/terminal.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { bucketOf, type StackOutputs } from '../../outputs.ts';
 import type { CloudContext } from '../command.ts';
 import { runningNodes } from '../deployed.ts';
-import { CloudFailure } from '../failure.ts';
+import { CloudFailure } from '../../failure.ts';
 import { answerTimeoutMs, requestStop } from './request-stop.ts';
-import { recordLines, StatusLog } from './status-log.ts';
-import { resultNameOf } from './stored-results.ts';
+import { recordLines, StatusLog, unsavedRun } from '../../operations/status-log.ts';
+import { resultNameOf } from '../../operations/stored-results.ts';
 
 const pollMs = 2_000;
 
@@ -47,14 +46,6 @@ async function stopAndWait(context: CloudContext, outputs: StackOutputs, timeout
   printer.progress(`waiting for the result of ${run} ...`);
   const url = `gs://${bucket}/${await awaitRun(context, bucket, run, deadlineMs - nowMs())}`;
   printer.progress(outputs.keepResults ? `saved ${url}` : `${url} will be deleted, since tutti:keepResults is false`);
-}
-
-/** Returns the last run if its end is not recorded yet. It may be over, while the leader still writes its reports. */
-export async function unsavedRun({ storage }: Pick<CloudContext, 'storage'>, bucket: string): Promise<string | null> {
-  const isStart = ({ state }: StatusRecord): boolean => state === 'started';
-  const records = await new StatusLog(storage, bucket).read(await storage.list(bucket, statusFolder), isStart);
-  const { run = null } = records.findLast(isStart) ?? {};
-  return records.some((record) => record.state === 'ended' && record.run === run) ? null : run;
 }
 
 /**

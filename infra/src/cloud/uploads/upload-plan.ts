@@ -2,7 +2,7 @@ import { metadataOf } from '../../../../node/src/for-infra/nodes.ts';
 import { objectOf, type StackOutputs } from '../../outputs.ts';
 import type { DeployedPlan } from '../../plan-file.ts';
 import type { CloudContext } from '../command.ts';
-import type { StoredObject } from '../google/storage.ts';
+import type { StoredObject } from '../../google/storage.ts';
 
 export interface UploadedPlan {
   /** The name under which the leader submits it: gs://bucket/object#generation. */

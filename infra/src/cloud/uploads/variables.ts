@@ -3,8 +3,8 @@ import { parseJson } from '../../../../node/src/lib/text/parse-json.ts';
 import { type PlanOverrides, withStackVariables } from '../../../../node/src/load/editing.ts';
 import { objectOf, type StackOutputs } from '../../outputs.ts';
 import type { CloudContext } from '../command.ts';
-import { CloudFailure } from '../failure.ts';
-import { unlessRefused } from '../google/requests.ts';
+import { CloudFailure } from '../../failure.ts';
+import { unlessRefused } from '../../google/requests.ts';
 
 /** Returns the names of the variables that `--var` sets. */
 export const explicitVariables = (options: PlanOverrides): readonly string[] =>

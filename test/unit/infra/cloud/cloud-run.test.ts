@@ -10,11 +10,11 @@ import { tunnel } from '../../../../infra/src/cloud/commands/tunnel.ts';
 import { up } from '../../../../infra/src/cloud/commands/up.ts';
 import { upload } from '../../../../infra/src/cloud/commands/upload.ts';
 import { automationEngine } from '../../../../infra/src/cloud/pulumi/automation.ts';
-import { endpointsOf } from '../../../../infra/src/cloud/google/endpoints.ts';
-import { loggingOf } from '../../../../infra/src/cloud/google/logging.ts';
-import { networksOf } from '../../../../infra/src/cloud/google/networks.ts';
-import { poolsOf } from '../../../../infra/src/cloud/google/pools.ts';
-import { googleRest } from '../../../../infra/src/cloud/google/requests.ts';
+import { endpointsOf } from '../../../../infra/src/google/endpoints.ts';
+import { loggingOf } from '../../../../infra/src/google/logging.ts';
+import { networksOf } from '../../../../infra/src/google/networks.ts';
+import { poolsOf } from '../../../../infra/src/google/pools.ts';
+import { googleRest } from '../../../../infra/src/google/requests.ts';
 import { tunnelCommand } from '../../../../infra/src/cloud/tunnel/gcloud.ts';
 import type { StackOutputs } from '../../../../infra/src/outputs.ts';
 import {

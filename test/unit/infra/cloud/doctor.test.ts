@@ -6,10 +6,10 @@ import type { Diagnosis } from '../../../../infra/src/cloud/doctor/diagnosis.ts'
 import { checkPolicies } from '../../../../infra/src/cloud/doctor/policies.ts';
 import { checkQuotas, quotaNeedsOf } from '../../../../infra/src/cloud/doctor/quotas.ts';
 import { checkRoles, rolesOf } from '../../../../infra/src/cloud/doctor/rights.ts';
-import { CloudFailure, orInputFailure } from '../../../../infra/src/cloud/failure.ts';
+import { CloudFailure, orInputFailure } from '../../../../infra/src/failure.ts';
 import { StackConfigError } from '../../../../infra/src/config/parse.ts';
-import type { Machine } from '../../../../infra/src/cloud/google/compute.ts';
-import type { OrganizationPolicy } from '../../../../infra/src/cloud/google/project.ts';
+import type { Machine } from '../../../../infra/src/google/compute.ts';
+import type { OrganizationPolicy } from '../../../../infra/src/google/project.ts';
 import { GoogleFailure } from '../../../../node/src/integrations/google/failure.ts';
 import { planCluster } from '../../../../infra/src/plan/cluster-plan.ts';
 import { poolNameOf } from '../../../../infra/src/plan/pool-network.ts';

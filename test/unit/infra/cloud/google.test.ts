@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { endpointsOf } from '../../../../infra/src/cloud/google/endpoints.ts';
-import { loggingOf } from '../../../../infra/src/cloud/google/logging.ts';
-import { projectFactsOf } from '../../../../infra/src/cloud/google/project.ts';
+import { endpointsOf } from '../../../../infra/src/google/endpoints.ts';
+import { loggingOf } from '../../../../infra/src/google/logging.ts';
+import { projectFactsOf } from '../../../../infra/src/google/project.ts';
 import { GoogleFailure } from '../../../../node/src/integrations/google/failure.ts';
-import { type GoogleRest, googleRest } from '../../../../infra/src/cloud/google/requests.ts';
-import { secretsOf } from '../../../../infra/src/cloud/google/secrets.ts';
+import { type GoogleRest, googleRest } from '../../../../infra/src/google/requests.ts';
+import { secretsOf } from '../../../../infra/src/google/secrets.ts';
 import { type Engine, rememberProject } from '../../../../infra/src/cloud/pulumi/engine.ts';
 import { fakeContext } from '../../../support/cloud/fake-context.ts';
 import { FakeGoogleCloud } from '../../../support/cloud/fake-google-cloud.ts';

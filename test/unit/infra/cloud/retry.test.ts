@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Engine } from '../../../../infra/src/cloud/pulumi/engine.ts';
 import { upWithRetries } from '../../../../infra/src/cloud/pulumi/retry.ts';
-import { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
+import { CloudFailure } from '../../../../infra/src/failure.ts';
 import { fakeContext } from '../../../support/cloud/fake-context.ts';
 
 const account = 'tutti-dev-use1-1@my-project.iam.gserviceaccount.com';

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { roll } from '../../../../infra/src/cloud/commands/roll.ts';
-import { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
+import { CloudFailure } from '../../../../infra/src/failure.ts';
 import { allOf, fakeContext, healthOf, machine } from '../../../support/cloud/fake-context.ts';
 import { FakeNodes } from '../../../support/cloud/fake-nodes.ts';
 import { stackOutputs } from '../../../support/cloud/outputs.ts';

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { status } from '../../../../infra/src/cloud/commands/status.ts';
-import type { Machine } from '../../../../infra/src/cloud/google/compute.ts';
-import type { Inventory } from '../../../../infra/src/cloud/google/inventory.ts';
+import type { Machine } from '../../../../infra/src/google/compute.ts';
+import type { Inventory } from '../../../../infra/src/google/inventory.ts';
 import { type CloudStatus, joinStatus, type StatusSources, statusLines } from '../../../../infra/src/cloud/status.ts';
 import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import { allOf, fakeContext, FakeStorage, healthOf, machine } from '../../../support/cloud/fake-context.ts';

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { storageOf } from '../../../../infra/src/cloud/google/storage.ts';
+import { storageOf } from '../../../../infra/src/google/storage.ts';
 import { noCredentials } from '../../../../node/src/for-infra/google.ts';
 import { FakeGoogleCloud } from '../../../support/cloud/fake-google-cloud.ts';
 

@@ -4,9 +4,9 @@ import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { GoogleFailure } from '../../../../node/src/integrations/google/failure.ts';
-import { type Storage, storageOf } from '../../../../infra/src/cloud/google/storage.ts';
+import { type Storage, storageOf } from '../../../../infra/src/google/storage.ts';
 import { FakeGoogleCloud } from '../../../support/cloud/fake-google-cloud.ts';
-import type { ApiOptions } from '../../../../infra/src/cloud/google/requests.ts';
+import type { ApiOptions } from '../../../../infra/src/google/requests.ts';
 
 const credentials = (): Promise<Headers> => Promise.resolve(new Headers({ authorization: 'Bearer secret' }));
 const open = (endpoint: string, options: Partial<ApiOptions> = {}): Storage =>

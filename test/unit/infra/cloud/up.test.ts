@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { destroy } from '../../../../infra/src/cloud/commands/destroy.ts';
 import { up } from '../../../../infra/src/cloud/commands/up.ts';
-import { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
-import type { BilledResource, Machine } from '../../../../infra/src/cloud/google/compute.ts';
-import type { Inventory } from '../../../../infra/src/cloud/google/inventory.ts';
+import { CloudFailure } from '../../../../infra/src/failure.ts';
+import type { BilledResource, Machine } from '../../../../infra/src/google/compute.ts';
+import type { Inventory } from '../../../../infra/src/google/inventory.ts';
 import type { StackOutputs } from '../../../../infra/src/outputs.ts';
 import { allOf, config, fakeContext, healthOf, machine, type Parts } from '../../../support/cloud/fake-context.ts';
 import { FakeNodes } from '../../../support/cloud/fake-nodes.ts';

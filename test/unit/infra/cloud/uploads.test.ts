@@ -5,7 +5,11 @@ import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { result } from '../../../../infra/src/cloud/commands/result.ts';
 import { status } from '../../../../infra/src/cloud/commands/status.ts';
 import { upload } from '../../../../infra/src/cloud/commands/upload.ts';
-import { type FollowedUpload, followUpload, type UploadOutcome } from '../../../../infra/src/cloud/results.ts';
+import {
+  type FollowedUpload,
+  followUpload,
+  type UploadOutcome,
+} from '../../../../infra/src/operations/follow-upload.ts';
 import { definesStack, definitionOf } from '../../../../infra/src/cloud/stacks/flags.ts';
 import type { StackOutputs } from '../../../../infra/src/outputs.ts';
 import { GoogleFailure } from '../../../../node/src/integrations/google/failure.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { comparisonLines, testHeadline } from '../../../../../infra/src/cloud/gate/describe.ts';
+import { comparisonLines, testHeadline } from '../../../../../infra/src/gate/describe.ts';
 import { applyBaseline } from '../../../../../node/src/load/edit/apply-baseline.ts';
 import { summarize } from '../../../../../node/src/load/history/kept-run.ts';
 import { compareRuns } from '../../../../../node/src/load/judge/compare/compare.ts';
