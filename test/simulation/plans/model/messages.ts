@@ -108,7 +108,7 @@ export function redirected(
     );
   const isKept = (name: string): boolean =>
     !(becomesGet && name === 'content-type') &&
-    !(isAway && !('credentialOrigins' in config) && (/auth|cookie|key$/.test(name) || hasSecret(name)));
+    !(isAway && !('credentialOrigins' in config) && (/auth|cookie|session|key$/.test(name) || hasSecret(name)));
   const headers = Object.fromEntries(Object.entries(sent.headers).filter(([name]) => isKept(name)));
   const path = location.slice(location.lastIndexOf('/'));
   return { ...sent, isAway, path, query: [], headers, ...(becomesGet && { method: 'GET', body: '' }) };
