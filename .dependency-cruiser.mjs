@@ -69,7 +69,7 @@ export default {
     enteredThrough('load', '[^/]+', `${pureFolders}/.+`, 'run/generators/generator-launcher'),
     enteredThrough('load/plan', ...planEntries),
     {
-      ...enteredThrough('load/judge', 'index', '(course|responses|thresholds)/index'),
+      ...enteredThrough('load/judge', 'index', '(baseline|course|responses|thresholds)/index'),
       // The entry files of load/ offer the judge to the other parts.
       from: { pathNot: `${ours}load/(judge/|[^/]+$)` },
     },
@@ -150,9 +150,11 @@ export default {
         dependencyTypesNot: ['type-only'],
       },
     },
-    ...['consensus/raft', 'load/(plan|schedule|result|measure|figures|judge|secrets|aggregate)', 'cluster/state'].map(
+    ...['consensus/raft', 'load/(plan|schedule|result|measure|figures|secrets|aggregate)', 'cluster/state'].map(
       (folder) => pureOfPlatform(folder),
     ),
+    // A digest tells whether two runs had the same load.
+    { ...pureOfPlatform('load/judge'), to: { dependencyTypes: ['core'], pathNot: '^crypto$' } },
     pureOfPlatform('load/generator/http/http2/(framing|hpack)'),
     except(pureOfPlatform('load/syntax'), 'load/syntax/expression/'),
     except(pureOfPlatform('report'), 'report/thread/'),

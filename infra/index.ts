@@ -6,7 +6,7 @@ import { ConfiguredTest } from './src/pulumi/stack.ts';
 await withdrawEarlierVerdict();
 const outputs = await new ConfiguredTest().stackOutputs();
 export const { project, stack, clusterNodes, plan, planValues, results, keepResults, keys, network } = outputs;
-export const { status, stop, profile, uploadProfile, idleMinutes = null, strictBaseline = false } = outputs;
+export const { status, stop, profile, uploadProfile, idleMinutes = null, strictBaseline } = outputs;
 export const { verdict, verdictLink, verdictSummary, exitCode, reports } = outputs;
 export const { nodes, timings, cost, cloudRun, serviceAccount, apiToken, next } = outputs;
 export const { googleAudiences, signsTokens, allowsCode, monitoredProjects = null } = outputs;

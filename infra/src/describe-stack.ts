@@ -1,6 +1,5 @@
 import type { Output, Unwrap } from '@pulumi/pulumi';
 import { statusFolder, stopNameOf } from '../../node/src/for-infra/nodes.ts';
-import { hasStrictBaseline } from './config/gate.ts';
 import type { StackConfig } from './config/schema.ts';
 import type { CloudRunOutputs, NodeOutputs, StackOutputs } from './outputs.ts';
 import type { ClusterPlan } from './plan/cluster-plan.ts';
@@ -83,7 +82,7 @@ export function describeStack(
     ...provisionsOf(config),
     serviceAccount: config.serviceAccount ?? null,
     ...(sleepsWhenIdle(config.runtime) && { idleMinutes: config.runtime.idleMinutes }),
-    ...(hasStrictBaseline(config) && { strictBaseline: true }),
+    strictBaseline: true,
     apiToken: keys === 'none' ? null : fullSecretName(project, tokenSecretOf(cluster)),
     next: nextCommand(config),
     verdict: outcome.apply((known) => known?.verdict ?? null),

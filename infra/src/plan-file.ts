@@ -99,7 +99,8 @@ export async function checkCloudPlan(
   regions: readonly string[],
   options: BaselineOptions | null,
 ): Promise<DeployedPlan> {
-  const { displayName, files = {}, plan, text } = options === null ? loaded : await withBaseline(loaded, options);
+  const { displayName, files = {}, text } = loaded;
+  const { plan } = options === null ? loaded : await withBaseline(loaded, options, { history: null, regions });
   const problems = [
     ...Object.keys(files).flatMap(fileProblem),
     ...secretsIn(plan).flatMap((name) => (given.planValues.includes(name) ? [] : [valueProblem(name)])),

@@ -245,7 +245,7 @@ export const settingsOf = (config: StackConfig, liveBucket: string): StackSettin
   profile: config.profile ?? null,
   uploadProfile: config.uploadProfile ?? null,
   variables: Object.fromEntries(overridesOf(config).var ?? []),
-  uploadVariables: config.uploadVariables ?? false,
+  ...(config.uploadVariables !== undefined && { uploadVariables: config.uploadVariables }),
   regions: config.regions.toSorted(),
   hasPlan: config.plan !== undefined,
   liveBucket,

@@ -12,6 +12,8 @@ export const triggersOf = ({ revision, triggers = [] }: StackConfig): readonly s
 export const labelOf = ({ label, revision = '' }: StackConfig): string | undefined =>
   label ?? (revision.length > labelLength ? `...${revision.slice(3 - labelLength)}` : revision || undefined);
 
-/** Whether a test that cannot be compared fails until its run is accepted. */
-export const hasStrictBaseline = ({ baseline, strictBaseline }: StackConfig): boolean =>
-  baseline === 'recent' || strictBaseline === true;
+/** Returns tutti:baseline, which is `recent` by default if the plan has thresholds on a baseline. */
+export const baselineOf = (
+  { baseline }: StackConfig,
+  plan: { readonly baselineThresholds?: unknown },
+): string | undefined => baseline ?? (plan.baselineThresholds === undefined ? undefined : 'recent');

@@ -151,7 +151,6 @@ function planProblems({
   uploadProfile,
   uploadVariables,
   baseline,
-  strictBaseline,
   label,
   revision,
   wait,
@@ -173,12 +172,6 @@ function planProblems({
   for (const [key, value] of Object.entries({ baseline, label, revision }))
     if (plan === undefined && value !== undefined)
       problems.push(`tutti:${key}: applies only to tutti:plan; set that too, or remove it`);
-  if (strictBaseline && baseline === undefined)
-    problems.push('tutti:strictBaseline: needs a baseline; run `pulumi config set tutti:baseline recent`');
-  if (strictBaseline === false && baseline === 'recent')
-    problems.push(
-      'tutti:strictBaseline: cannot be false, because a recent baseline is always strict; run `pulumi config rm tutti:strictBaseline`',
-    );
   if (wait && plan === undefined)
     problems.push('tutti:wait: waits for the result of tutti:plan; set that too, or run `pulumi config rm tutti:wait`');
   return problems;

@@ -117,8 +117,12 @@ export const stackSchema = z.strictObject({
       .string({ error: notBaseline })
       .regex(/^recent$|^lastPassed$|^(gs:\/|https:\/\/storage\.cloud\.google\.com)\/[^/]+\/.*[^/]$/, notBaseline),
   ).optional(),
-  /** Whether a test that cannot be compared with the baseline fails until its run is accepted. A change starts no run. */
-  strictBaseline: z.boolean({ error: 'must be true or false' }).optional(),
+  /** Every baseline is strict: a test that cannot be compared fails until its run is accepted. */
+  strictBaseline: z
+    .literal(true, {
+      error: 'can only be true, because every baseline is strict; run `pulumi config rm tutti:strictBaseline`',
+    })
+    .optional(),
   /** Names the test in results and status records, in place of `revision`. A change starts no run. */
   label: scalar.refine((text) => /^\P{Cc}{1,200}$/u.test(text), 'must be one line of 1 to 200 characters').optional(),
   /** Whether plain `pulumi up` waits for the result of `plan`, and fails if the test does. */

@@ -1,27 +1,25 @@
-import type { Progress } from '../../../node/src/lib/progress.ts';
-import { loadEditedPlan } from '../../../node/src/for-infra/commands.ts';
 import type { StackTest } from '../../../node/src/for-infra/nodes.ts';
 import { visibleText } from '../../../node/src/lib/escape/terminal.ts';
-import { applyBaseline, type LoadedPlan } from '../../../node/src/load/editing.ts';
+import type { Progress } from '../../../node/src/lib/progress.ts';
+import {
+  fingerprintOf,
+  type Kept,
+  obstacleTo,
+  prepareBaseline,
+  recentPasses,
+  whyUnfit,
+} from '../../../node/src/load/baselines.ts';
+import type { Baseline } from '../../../node/src/load/plan/plan.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { readResult as parseResult } from '../../../node/src/load/saved-results.ts';
+import { baselineOf } from '../config/gate.ts';
+import type { StackConfig } from '../config/schema.ts';
 import { CloudFailure } from '../failure.ts';
 import type { Storage } from '../google/storage.ts';
-import { runNameOf } from './describe.ts';
-import { changedPages, failedShareOf, fixedConditions, relativeConditions } from './judge-test.ts';
-import { hasStrictBaseline } from '../config/gate.ts';
-import type { StackConfig } from '../config/schema.ts';
 import { linkPrefix, objectOf } from '../outputs.ts';
 import type { DeployedPlan } from '../plan-file.ts';
+import { passCountOf, PastTests } from './past-tests.ts';
 import { ownTests, type StackVersions, type TestVersion } from './stack-tests.ts';
-import { isKept, type KeptPass, type Pass, PastTests } from './past-tests.ts';
-import { loadObstacle, mixDigest, regionChange } from './same-load.ts';
-
-/** The metadata of an object has room for only a few thousand bytes. */
-const maxAcceptedPages = 20;
-
-type Comparison = NonNullable<StackTest['comparison']>;
-type PlanText = Pick<LoadedPlan, 'text' | 'files'>;
 
 interface Context {
   readonly progress: Progress;
@@ -35,127 +33,81 @@ interface Test {
   readonly resultsBucket: string;
 }
 
-/** An earlier run. One from a URL has only its report. */
-type Run = Pick<KeptPass, 'report'> & Partial<KeptPass>;
-
-interface Baseline {
-  /** Newest first, and never empty. Only `recent` has several. */
-  readonly runs: readonly Run[];
+interface Chosen {
+  /** Newest first. Empty for a first test, and null if the results are gone. A run from a URL has no version. */
+  readonly runs: readonly (Kept & { readonly version?: TestVersion })[] | null;
   /** The tests whose thresholds on the baseline count as agreed. */
-  readonly agreed: readonly TestVersion[];
+  readonly agreed?: readonly TestVersion[];
   readonly rollsBackTo?: string;
 }
 
-/**
- * Returns a stack's plan with the limits that follow from its baseline, and how it is compared. Rejects if the baseline cannot be read.
- */
-export async function withStackBaseline(
+/** Returns the baseline of a stack's test, and what later updates must know of it. Rejects if it cannot be read. */
+export async function stackBaseline(
   context: Context,
   test: Test,
   earlier: StackVersions,
-): Promise<PlanText & Pick<StackTest, 'comparison'>> {
+): Promise<{ readonly baseline?: Baseline; readonly comparison?: StackTest['comparison'] }> {
   const { progress, storage } = context;
-  const { config, resultsBucket } = test;
-  const { baseline } = config;
-  const { loaded, plan, text } = test.deployed;
-  const unchanged = { ...loaded, text };
-  if (baseline === undefined) return unchanged;
-  const isStrict = hasStrictBaseline(config);
-  const past = ['recent', 'lastPassed'].includes(baseline)
-    ? new PastTests(context, resultsBucket, await storage.list(resultsBucket), ownTests(earlier))
-    : null;
-  const common = {
-    isStrict,
-    fixed: fixedConditions(plan),
-    relative: relativeConditions(plan),
-    mix: mixDigest(plan),
-    ...((await past?.isNewestUnread()) && { followsUnread: true }),
-  };
-  const isUnused = plan.baselineThresholds === undefined;
-  if (isUnused && baseline !== 'recent') return { ...unchanged, comparison: { ...common, kind: 'unused' } };
-  const found =
+  const { config, deployed, resultsBucket } = test;
+  const named = baselineOf(config, deployed.plan);
+  if (named === undefined) return {};
+  const count = passCountOf(named);
+  const past =
+    count === null ? null : new PastTests(context, resultsBucket, await storage.list(resultsBucket), ownTests(earlier));
+  const chosen: Chosen =
     past === null
-      ? { runs: [{ report: await resultAt(storage, baseline) }], agreed: [] }
-      : await chooseAmong(past, test, earlier);
-  if (past !== null) warnOfIdleAcceptances(progress, earlier, found);
-  if (isUnused) {
-    // `recent` compares the responses all the same.
-    const compared = found === null || found === 'gone' ? unchanged : await withLimits(progress, test, found);
-    return { ...compared, comparison: { ...common, ...acceptedPagesOf(found), kind: 'unused' } };
-  }
-  if (found === null) {
-    const which = isStrict ? '' : ' with the same load';
-    progress(`no test of this stack has passed${which} yet, so the thresholds on the baseline are skipped`, 'warning');
-    return { ...unchanged, comparison: { ...common, kind: 'first' } };
-  }
-  const impossible = (obstacle: string, known: Partial<Comparison> = {}): PlanText & { comparison: Comparison } => {
-    progress(`${obstacle}, so this test fails until you accept its run`, 'warning');
-    return { ...unchanged, comparison: { ...common, ...known, kind: 'impossible', obstacle } };
+      ? { runs: [{ report: await resultAt(storage, named), isAccepted: false }] }
+      : await chooseAmong(past, count!, test, earlier);
+  const { runs, agreed = [], rollsBackTo } = chosen;
+  if (past !== null) warnOfIdleAcceptances(progress, earlier, chosen);
+  if (rollsBackTo !== undefined) progress('this revision has passed before, so the stack returns to that time');
+  const baseline = prepareBaseline(deployed.plan, runs, (text, level) => progress(visibleText(text), level), {
+    regions: config.regions,
+    agreed: agreed.map((version) => version.test?.comparison?.relative),
+  });
+  const { kind, obstacle, lacksThreshold } = baseline;
+  if (kind === 'first')
+    progress('no test of this stack has passed yet, so the thresholds on the baseline are skipped', 'warning');
+  if (obstacle !== undefined)
+    progress(visibleText(`${obstacle}, so this test fails until you accept its run`), 'warning');
+  const { mix, thresholds: relative } = fingerprintOf(deployed.plan);
+  return {
+    baseline,
+    comparison: {
+      kind,
+      ...(lacksThreshold && { lacksThreshold }),
+      isStrict: true,
+      relative: [...relative],
+      mix,
+      ...(kind === 'compared' && { rollsBackTo }),
+      ...((await past?.isNewestUnread()) && { followsUnread: true }),
+    },
   };
-  if (found === 'gone') return impossible('the result of the baseline is gone');
-  const { agreed, rollsBackTo, runs }: Baseline = found;
-  const newest = runs[0]!;
-  const known = { failedShare: failedShareOf(newest.report), origin: originOf(newest), ...acceptedPagesOf(found) };
-  const obstacle = isStrict ? obstacleTo(test, newest) : null;
-  if (obstacle !== null) return impossible(obstacle, known);
-  const limited = await withLimits(progress, test, found);
-  const isLacked = ({ test: before }: TestVersion): boolean =>
-    before?.comparison?.relative?.some((hash) => !common.relative.includes(hash)) === true;
-  const lacksThreshold = isStrict && agreed.length > 0 && agreed.every(isLacked);
-  return { ...limited, comparison: { ...common, ...known, kind: 'compared', lacksThreshold, rollsBackTo } };
 }
 
-function obstacleTo({ config, deployed: { plan } }: Test, { report, version }: Run): string | null {
-  const test = version?.test;
-  const isSameMix = [undefined, mixDigest(plan)].includes(test?.comparison?.mix);
-  return (
-    regionChange(plan, config.regions, report, test?.nodes) ??
-    loadObstacle(plan, report.run, test?.load) ??
-    (isSameMix ? null : 'the weights, steps, loops, conditions or pauses have changed')
-  );
-}
-
-function originOf({ isAccepted = false, report, version }: Run): Comparison['origin'] {
-  if (version === undefined) return undefined;
-  const inherited = isAccepted ? undefined : version.test?.comparison?.origin;
-  return inherited ?? { name: runNameOf(report), p95: report.totals.response.p95, isAccepted };
-}
-
-function acceptedPagesOf(found: Baseline | 'gone' | null): Pick<Comparison, 'acceptedPages'> {
-  if (found === null || found === 'gone') return {};
-  const { isAccepted, report, version } = found.runs[0]!;
-  const pages = [...(isAccepted ? changedPages(report) : []), ...(version?.test?.comparison?.acceptedPages ?? [])];
-  return pages.length === 0 ? {} : { acceptedPages: pages.slice(0, maxAcceptedPages) };
-}
-
-async function chooseAmong(past: PastTests, test: Test, earlier: StackVersions): Promise<Baseline | 'gone' | null> {
-  const { baseline, revision } = test.config;
+async function chooseAmong(past: PastTests, count: number, test: Test, earlier: StackVersions): Promise<Chosen> {
+  const { regions, revision } = test.config;
   const { plan } = test.deployed;
-  const isStrict = hasStrictBaseline(test.config);
-  const newest = await (isStrict ? past.strictBaseline(plan) : past.lastPassed(plan));
-  if (newest === null) return isStrict && earlier.hasForgottenPass ? 'gone' : null;
-  if (newest === 'gone') return newest;
-  const isComparable = (pass: KeptPass): boolean => obstacleTo(test, pass) === null;
-  const baselineOf = (runs: readonly Pass[]): Baseline | 'gone' =>
-    runs.some(isKept) ? { runs: runs.filter(isKept), agreed: [newest.version] } : 'gone';
-  if (baseline !== 'recent') return baselineOf([newest]);
+  const newest = await past.newestPass(plan);
+  if (newest === null || newest === 'gone') return { runs: newest === null && !earlier.hasForgottenPass ? [] : null };
+  const isComparable = (report: RunReport): boolean => obstacleTo(plan, report, regions) === null;
   const returnedTo = revision === undefined ? null : await past.earlierPassOf(revision);
   // If the load has changed since, or the results are gone, a rollback is a test like any other.
   const then = returnedTo === null ? [] : await past.baselineOf(returnedTo, isComparable);
   if (returnedTo !== null && then.length > 0)
     return { runs: then, agreed: [newest.version, returnedTo.version], rollsBackTo: returnedTo.version.submission };
-  return baselineOf(isKept(newest) && !isComparable(newest) ? [newest] : await past.upTo(newest, isComparable));
+  const runs = await recentPasses(past.upTo(newest), isComparable, count);
+  return { runs: runs.length > 0 ? runs : null, agreed: [newest.version] };
 }
 
 /** Anybody can write an acceptance, and nothing answers until the next update. */
-function warnOfIdleAcceptances(progress: Progress, earlier: StackVersions, found: Baseline | 'gone' | null): void {
+function warnOfIdleAcceptances(progress: Progress, earlier: StackVersions, { rollsBackTo, runs }: Chosen): void {
   const tests = ownTests(earlier);
   const last = tests.at(-1);
-  const { rollsBackTo, runs = [] } = typeof found === 'string' ? {} : (found ?? {});
   for (const [id, time] of last?.acceptedRuns ?? []) {
-    if (Date.parse(time) < Date.parse(last!.uploadedAt) || runs.some(({ report }) => report.run.id === id)) continue;
+    if (Date.parse(time) < Date.parse(last!.uploadedAt) || runs?.some(({ report }) => report.run.id === id)) continue;
     const at = tests.findIndex(({ ended }) => ended?.run === id);
-    const isOvertaken = at >= 0 && tests.slice(at).some((test) => test === runs[0]?.version);
+    const isOvertaken = at >= 0 && tests.slice(at).some((test) => test === runs?.[0]?.version);
     const reason =
       (rollsBackTo !== undefined && 'this is a rollback') ||
       (isOvertaken ? 'later runs have passed' : 'it is no run of this stack that can become one');
@@ -163,38 +115,18 @@ function warnOfIdleAcceptances(progress: Progress, earlier: StackVersions, found
   }
 }
 
-async function withLimits(progress: Progress, { config, deployed }: Test, baseline: Baseline): Promise<PlanText> {
-  const { report, version } = baseline.runs[0]!;
-  const { plan } = deployed;
-  progress(visibleText(describeBaseline(baseline)));
-  const change = plan.baselineThresholds && regionChange(plan, config.regions, report, version?.test?.nodes);
-  if (change) progress(`${change}, so distance may hide a slowdown, or feign one`, 'warning');
-  // A limit for a region that the stack no longer has would fail every later test.
-  const comparable = { ...report, regions: report.regions.filter(({ region }) => config.regions.includes(region)) };
-  const older = baseline.runs.slice(1).map((run) => run.report);
-  const limited = await applyBaseline(deployed.loaded, comparable, progress, older);
-  // The new text lacks the scenarios that are turned off, so the nodes will not read their files.
-  return plan.turnedOff === undefined ? limited : loadEditedPlan(deployed.loaded, limited.text);
-}
-
-function describeBaseline({ rollsBackTo, runs }: Baseline): string {
-  const { target } = runs[0]!.report.run;
-  const names = runs.map(({ report }) => runNameOf(report)).join(', ');
-  const rollback =
-    rollsBackTo === undefined ? '' : 'this revision has passed before, so the stack returns to that time: ';
-  const tested = target === undefined ? '' : `, which tested ${target}`;
-  return `${rollback}the baseline is ${runs.length > 1 ? 'the median of ' : ''}${names}${tested}`;
-}
-
 /** The outputs name the HTML report, so its URL and its link stand for the JSON result beside it. */
 async function resultAt(storage: Storage, given: string): Promise<RunReport> {
   const url = given.replace(linkPrefix, 'gs://').replace(/\.html$/, '.json');
   const { bucket, object } = objectOf(url);
   try {
-    return await parseResult(Buffer.from(await storage.read(bucket, object)), url);
+    const report = await parseResult(Buffer.from(await storage.read(bucket, object)), url);
+    const problem = whyUnfit(report);
+    if (problem !== null) throw new Error(problem);
+    return report;
   } catch (thrown) {
     throw CloudFailure.input(
-      `tutti:baseline: ${(thrown as Error).message}; if that result is gone, set the key to another, or to recent`,
+      `tutti:baseline: ${(thrown as Error).message}; set the key to another result, or remove it`,
     );
   }
 }

@@ -2,29 +2,37 @@ import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import type { Plan } from '../../../node/src/load/plan/plan.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { wasCleanedUp } from './earlier-outcome.ts';
-import { absenceIn, isBroken, judgeTest } from './judge-test.ts';
+import { completeResult } from './earlier-results.ts';
+import { judgeTest } from './judge-test.ts';
 import type { Storage, StoredObject } from '../google/storage.ts';
 import { isOwnRun } from './deviation.ts';
 import type { TestVersion } from './stack-tests.ts';
 import { StatusLog, writtenSince } from '../operations/status-log.ts';
 import { readResult, resultNameOf, resultNames } from '../operations/stored-results.ts';
 import { identityMetadata } from '../plan/test-request.ts';
-import { loadDigest, loadObstacle } from './same-load.ts';
-
-/** `baseline: recent` takes the median of this many passes. */
-const recentCount = 5;
+import {
+  absenceIn,
+  fingerprintOf,
+  isBroken,
+  isKept,
+  type Kept,
+  type Pass as AnyPass,
+  recentCount,
+  recentPasses,
+} from '../../../node/src/load/baselines.ts';
 
 /** A test that has passed, or was accepted. */
-export interface Pass {
+export interface Pass extends AnyPass {
   readonly version: TestVersion;
-  readonly isAccepted: boolean;
-  /** Null if the result is gone. */
-  readonly report: RunReport | null;
 }
-export type KeptPass = Pass & { readonly report: RunReport };
+export type KeptPass = Kept<Pass>;
 
-/** Whether a new test can be compared with this pass. */
-type IsComparable = (pass: KeptPass) => boolean;
+/** Whether a new test can be compared with this result. */
+type IsComparable = (report: RunReport) => boolean;
+
+/** Returns how many of the stack's passes a value of tutti:baseline stands for, or null if it names none of them. */
+export const passCountOf = (baseline: string | undefined): number | null =>
+  baseline === 'recent' ? recentCount : baseline === 'lastPassed' ? 1 : null;
 
 interface Context {
   readonly storage: Storage;
@@ -51,45 +59,25 @@ export class PastTests {
     this.#log = new StatusLog(context.storage, bucket);
   }
 
-  /** Returns the newest pass with the very same load whose result still exists. */
-  lastPassed(plan: Plan): Promise<Pass | null> {
-    const load = loadDigest(plan);
-    const hasLoad = ({ run }: RunReport): boolean =>
-      run.plannedDurationMs === plan.durationMs && loadObstacle(plan, run) === null;
-    return this.#find(
-      this.#tests.filter(({ test }) => test === undefined || test.load === load).toReversed(),
-      ({ report, version }) => report !== null && (version.test !== undefined || hasLoad(report)),
-    );
-  }
-
-  /** Returns the newest pass that a strict stack trusts, whatever its load was. Null means that certainly none has passed. */
-  async strictBaseline(plan: Plan): Promise<Pass | 'gone' | null> {
+  /** Returns the newest pass that the stack trusts, whatever its load was. Null means that certainly none has passed. */
+  async newestPass(plan: Plan): Promise<Pass | 'gone' | null> {
     const since = this.#tests.filter(isSinceStrict);
     const before = this.#tests.slice(0, this.#tests.length - since.length).toReversed();
-    const loadThen = since[0]?.test?.load ?? loadDigest(plan);
+    const loadThen = since[0]?.test?.load ?? fingerprintOf(plan).load;
     const withLoadThen = before.filter(({ test }) => test?.load === loadThen);
-    // A stack that has gained the key starts from the baseline that it had then.
+    // A stack that was lenient, or had no thresholds on a baseline, starts from the baseline that it had then.
     const found = await this.#find([...since.toReversed(), ...withLoadThen, ...before], counts);
     if (found !== null) return found;
     // The stack's first pass may have had no threshold on the baseline. No test after a known baseline is the first.
-    const knownAt = since.findIndex(({ test }) => test?.comparison?.kind === 'compared' || test?.comparison?.obstacle);
+    const knownAt = since.findIndex(({ test }) => /^(?:compared|impossible)$/.test(test?.comparison?.kind ?? ''));
     const first = await this.#find(knownAt < 0 ? since : since.slice(0, knownAt), hasAllRegions);
     if (this.#hasGap) return 'gone';
     return first ?? (knownAt < 0 ? null : 'gone');
   }
 
-  /**
-   * Returns this pass and the trusted ones before it, newest first, back to the last accepted one. It leaves out those that
-   * a rollback has undone. A pass whose result is gone takes its place among the `count`, but is not returned.
-   */
-  async upTo(newest: Pass, isComparable: IsComparable, count = recentCount): Promise<readonly KeptPass[]> {
-    const passes: Pass[] = [];
-    for (let pass: Pass | null = newest; pass !== null;) {
-      if (!isKept(pass) || isComparable(pass)) passes.push(pass);
-      if (pass.isAccepted || passes.length === count) break;
-      pass = await this.#passBefore(pass.version);
-    }
-    return passes.filter(isKept);
+  /** Yields this pass and the trusted ones before it, newest first. It leaves out those that a rollback has undone. */
+  async *upTo(newest: Pass): AsyncGenerator<Pass> {
+    for (let pass: Pass | null = newest; pass !== null; pass = await this.#passBefore(pass.version)) yield pass;
   }
 
   /** Returns the last pass of a revision if another revision has been tested since, and otherwise null. */
@@ -107,14 +95,16 @@ export class PastTests {
   /** Returns the baseline that a pass had. If it had none, did not meet it, or that is gone, the pass stands in for it. */
   async baselineOf(pass: Pass, isComparable: IsComparable): Promise<readonly KeptPass[]> {
     const { isAccepted, version } = pass;
-    const itself = isKept(pass) && isComparable(pass) && hasAllRegions(pass) ? [pass] : [];
+    const itself = isKept(pass) && isComparable(pass.report) && hasAllRegions(pass) ? [pass] : [];
     if (isAccepted || version.test?.comparison?.kind !== 'compared') return itself;
     const returnedTo = this.#tests[this.#rollbackOf(version)];
     const before = await (returnedTo ? this.#passOf(returnedTo) : this.#newestBefore(this.#tests.indexOf(version)));
     if (before === null) return itself;
-    const count = version.test.baseline === 'recent' ? recentCount : 1;
-    const found = await (returnedTo ? this.baselineOf(before, isComparable) : this.upTo(before, isComparable, count));
-    return found.length > 0 ? found : itself;
+    const count = passCountOf(version.test.baseline) ?? 1;
+    const found = await (returnedTo
+      ? this.baselineOf(before, isComparable)
+      : recentPasses(this.upTo(before), isComparable, count));
+    return found.length > 0 && isComparable(found[0]!.report) ? found : itself;
   }
 
   /** Resolves with whether no node has read the newest test, as when its update was cancelled while the machines booted. */
@@ -200,8 +190,6 @@ export class PastTests {
   }
 }
 
-export const isKept = (pass: Pass): pass is KeptPass => pass.report !== null;
-
 const isSinceStrict = ({ test, followsStrictUpdate }: TestVersion): boolean =>
   followsStrictUpdate === true || test?.comparison?.isStrict === true;
 
@@ -220,8 +208,9 @@ const hasAllRegions = ({ isAccepted, report }: Pass): boolean =>
 
 const counts = (pass: Pass): boolean => isTrusted(pass) && hasAllRegions(pass);
 
-function passIn(report: RunReport, version: TestVersion): Pass | null {
-  const { exitCode, acceptedAt } = judgeTest(report, version);
-  if (exitCode !== exitCodes.ok || isBroken(report, version)) return null;
+function passIn(stored: RunReport, version: TestVersion): Pass | null {
+  const { exitCode, acceptedAt } = judgeTest(stored, version);
+  const report = completeResult(stored, version);
+  if (exitCode !== exitCodes.ok || isBroken(report)) return null;
   return { version, report, isAccepted: acceptedAt !== undefined };
 }

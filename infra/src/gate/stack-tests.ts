@@ -35,7 +35,7 @@ export interface TestVersion {
   readonly ended?: EndedNote | undefined;
   /** When each run of the stack was accepted, by its id. Anybody may have written these, so `judgeTest` checks them. */
   readonly acceptedRuns?: ReadonlyMap<string, string>;
-  /** Whether the stack had strictBaseline before this test. */
+  /** Whether the stack had a strict baseline before this test. */
   readonly followsStrictUpdate?: boolean;
   /** Whether 0.10.0 or later has asked for it, so that a run on older nodes is no answer. */
   readonly needsNewNodes?: boolean;
@@ -54,8 +54,6 @@ export interface StackVersions {
   readonly hasPlan: boolean;
   /** Whether a clean-up of old versions has deleted a test that had passed. */
   readonly hasForgottenPass: boolean;
-  /** Whether the bucket shows that the stack has had strictBaseline. */
-  readonly wasStrict: boolean;
 }
 
 /** Reads the versions in a config bucket, which need not exist yet. Rejects as Storage does. */
@@ -105,7 +103,6 @@ export async function readVersions(storage: Pick<Storage, 'versions'>, bucket: s
     requests,
     tests,
     hasForgottenPass,
-    wasStrict: firstStrict >= 0,
     hasPlan: plans.some(({ isLive }) => isLive),
   };
 }

@@ -2,6 +2,9 @@
 import { visibleText } from '../../../node/src/lib/escape/terminal.ts';
 import { dateOf } from '../gate/describe.ts';
 import { hasTextOf, latestTest, ownTests, type StackVersions, type TestVersion } from '../gate/stack-tests.ts';
+import { baselineOf } from '../config/gate.ts';
+import { passCountOf } from '../gate/past-tests.ts';
+import type { Plan } from '../../../node/src/load/plan/plan.ts';
 import type { StackConfig } from '../config/schema.ts';
 import { isUnknown } from '../config/unknown.ts';
 import { identityMetadata, type TestIdentity } from '../plan/test-request.ts';
@@ -31,10 +34,15 @@ export const startsNoRun = ({ uploadedAt }: TestVersion): string =>
  * Warns that an update takes the stack back to an earlier revision, or returns null. A checkout with an old stack file looks just
  * like a rollback, and would restore a laxer baseline although the service has not changed.
  */
-export function rollbackWarning(before: StackVersions, { baseline, revision }: StackConfig): string | null {
+export function rollbackWarning(
+  before: StackVersions,
+  config: StackConfig,
+  plan: Pick<Plan, 'baselineThresholds'> = {},
+): string | null {
+  const { revision } = config;
   const revisions = ownTests(before).map(({ test }) => test?.revision);
   const last = revisions.at(-1);
-  if (baseline !== 'recent' || revision === undefined || last === undefined) return null;
+  if (passCountOf(baselineOf(config, plan)) === null || revision === undefined || last === undefined) return null;
   if (revision === last || !revisions.includes(revision)) return null;
   return visibleText(
     `this update goes back from ${last} to ${revision}, and so to the baseline of that time if that revision has passed; ` +

@@ -3,12 +3,8 @@
  * interrupted while it waits leaves a working cluster without any outputs.
  */
 
-import { existsSync } from 'node:fs';
 import { GoogleFailure, unlessMissing } from '../../../node/src/for-infra/google.ts';
-import { healthObject, stopNameOf, variablesWarning } from '../../../node/src/for-infra/nodes.ts';
-import { readTextFile } from '../../../node/src/lib/text/read-text.ts';
-import { applyOverrides, withStackVariables } from '../../../node/src/load/editing.ts';
-import { planLimits } from '../../../node/src/load/plan/limits.ts';
+import { healthObject, stopNameOf } from '../../../node/src/for-infra/nodes.ts';
 import { activeRunOf, requireMajority, requireSameAccount, requireSameSubnets } from '../operations/checks.ts';
 import { configBucketOf, foundersObject } from '../components/buckets.ts';
 import { revisionsFolder } from '../components/cloud-run/discovery-bucket.ts';
@@ -64,29 +60,13 @@ export function revisionProblem(
   });
 }
 
-/** Warns of keys that do not fit the plan, and of variables that an upload of the same file would not get. */
-export async function checkKeys(
-  { progress }: UpContext,
-  config: StackConfig,
-  { plan, loaded }: DeployedPlan,
-): Promise<void> {
-  const { baseline, uploadProfile, uploadVariables, variables = {} } = config;
-  if (baseline === undefined && plan.baselineThresholds !== undefined)
-    progress(
-      'the thresholds on the baseline are skipped; set tutti:baseline to recent, or to the URL of a result',
-      'warning',
-    );
+/** Warns if tutti:baseline does not fit the plan. */
+export function checkKeys({ progress }: UpContext, { baseline }: StackConfig, { plan }: DeployedPlan): void {
   if (baseline !== undefined && plan.baselineThresholds === undefined)
     progress(
       'no threshold refers to tutti:baseline, so no time is compared with it; write, for example, "p95 < baseline + 10%"',
       'warning',
     );
-  // The plan may also be a URL.
-  if (uploadVariables || Object.keys(variables).length === 0 || !existsSync(config.plan!)) return;
-  const written = await readTextFile(config.plan!, planLimits.textBytes);
-  const { text } = applyOverrides(written, uploadProfile === undefined ? {} : { profile: uploadProfile });
-  const { declared: differing } = withStackVariables(text, variables, loaded.files);
-  if (differing.length > 0) progress(variablesWarning(differing), 'warning');
 }
 
 /** Warns and returns null if Google does not answer, so that a check never blocks the repair of a stack. */

@@ -5,10 +5,10 @@ import { isStopped } from '../google/compute.ts';
 import { requireUsableMachineType } from '../operations/machine-type.ts';
 import { oldNodesProblem, oldRelease } from '../operations/old-nodes.ts';
 import { configBucketOf } from '../components/buckets.ts';
-import { hasStrictBaseline, labelOf } from '../config/gate.ts';
+import { baselineOf, labelOf } from '../config/gate.ts';
 import type { StackConfig } from '../config/schema.ts';
 import type { DeployedPlan } from '../plan-file.ts';
-import { planObject, requestPlaces, strictObject } from '../plan/test-request.ts';
+import { planObject, requestPlaces } from '../plan/test-request.ts';
 import type { DeployHooks } from '../program.ts';
 import { identityOf, noteNewRevision } from './start-test.ts';
 import { latestTest, placeFor, readVersions, type StackVersions } from '../gate/stack-tests.ts';
@@ -57,20 +57,17 @@ export function updateHooks(
       );
       before = versions;
       if (deployed === null) return requestPlaces.usual;
-      await checkKeys(context, config, deployed);
+      checkKeys(context, config, deployed);
       const identity = identityOf(deployed, config);
       if (versions !== null && !isPreview)
         await unlessUnreadable(context, 'whether the last test overlaps this update', () =>
           noteNewRevision(storage, configBucket, versions, identity),
         );
-      if (versions?.isNew === false && hasStrictBaseline(config) && !versions.wasStrict && !isPreview)
-        await unlessUnreadable(context, 'whether the baseline is strict', () =>
-          storage.write(configBucket, strictObject, 'strict\n', 'text/plain'),
-        );
       const place = versions === null ? requestPlaces.unreachable : placeFor(versions, identity);
-      if (place.object !== planObject || (config.baseline ?? labelOf(config)) === undefined) return place;
+      if (place.object !== planObject || (baselineOf(config, deployed.plan) ?? labelOf(config)) === undefined)
+        return place;
       // A test that the provider uploads has neither, and could pass without its thresholds.
-      const keys = `tutti:baseline and ${config.revision === undefined ? 'tutti:label' : 'the label from tutti:revision'}`;
+      const keys = `the baseline and ${config.revision === undefined ? 'tutti:label' : 'the label from tutti:revision'}`;
       if (versions === null)
         await context.abort(`${keys} need access to gs://${configBucket}; try again, or remove them`);
       progress(
@@ -92,7 +89,7 @@ export function updateHooks(
     },
     afterRequest(isPlanned) {
       if (isPreview) progress(forecast(before, deployed && identityOf(deployed, config), isPlanned));
-      const rollback = before && rollbackWarning(before, config);
+      const rollback = before && rollbackWarning(before, config, deployed?.plan);
       if (rollback) progress(rollback, 'warning');
     },
     async beforeRevision(bucket, digest) {

@@ -9,7 +9,6 @@ import { type Judgement, judgeTest } from '../gate/judge-test.ts';
 import type { UploadOutcome } from '../operations/follow-upload.ts';
 import { isOwnRun, withoutOwnRun } from '../gate/deviation.ts';
 import type { TestVersion } from '../gate/stack-tests.ts';
-import { hasStrictBaseline } from '../config/gate.ts';
 import type { TestOutcome } from '../describe-stack.ts';
 import { linkPrefix } from '../outputs.ts';
 import { planObject } from '../plan/test-request.ts';
@@ -75,11 +74,8 @@ function repeatAdvice({ config, deployed, object }: WantedTest): string {
   return `to test again, repeat this update with ${refresh}--replace '**tutti-${config.stack}-config-plan'`;
 }
 
-const judgementOf = (report: RunReport, version: TestVersion, { config, deployed }: WantedTest): Judgement =>
-  judgeTest(report, version, {
-    files: version.test?.files ?? filesDigest(deployed.loaded.files),
-    isStrict: hasStrictBaseline(config),
-  });
+const judgementOf = (report: RunReport, version: TestVersion, { deployed }: WantedTest): Judgement =>
+  judgeTest(report, version, version.test?.files ?? filesDigest(deployed.loaded.files));
 
 /** Returns the stack's outputs for an outcome. */
 export function outputsOf(outcome: UploadOutcome, version: TestVersion, wanted: WantedTest): TestOutcome {

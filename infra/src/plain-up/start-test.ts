@@ -7,12 +7,13 @@ import { filesDigest } from '../../../node/src/load/running.ts';
 import { CloudFailure } from '../failure.ts';
 import { mayRetry } from '../google/requests.ts';
 import type { Storage } from '../google/storage.ts';
-import { labelOf, triggersOf } from '../config/gate.ts';
+import { storeBaseline } from '../operations/store-baseline.ts';
+import { baselineOf, labelOf, triggersOf } from '../config/gate.ts';
 import type { StackConfig } from '../config/schema.ts';
 import type { DeployedPlan } from '../plan-file.ts';
 import { identityMetadata, planObject, revisionObject, type TestIdentity } from '../plan/test-request.ts';
-import { withStackBaseline } from '../gate/baseline.ts';
-import { loadDigest } from '../gate/same-load.ts';
+import { stackBaseline } from '../gate/baseline.ts';
+import { fingerprintOf } from '../../../node/src/load/baselines.ts';
 import {
   currentRequest,
   formatKey,
@@ -99,16 +100,17 @@ export async function startTest(
       throw new CloudFailure(
         `gs://${wanted.configBucket}/${wanted.object} was changed or deleted; restore it with --refresh`,
       );
-    const { text, files, comparison } = await withStackBaseline(context, wanted, versions);
+    const { baseline, comparison } = await stackBaseline(context, wanted, versions);
     try {
       await restoreFiles(context, wanted);
+      const ofBaseline = await storeBaseline(context.storage, wanted.configBucket, baseline);
       // This may stop the machines, so it comes after everything else that can fail.
       const nodes = await prepareNodes();
-      return await upload(context, wanted, text, {
+      return await upload(context, wanted, ofBaseline, {
         request,
         nodes,
         comparison,
-        files: filesDigest(files),
+        files: filesDigest(wanted.deployed.loaded.files),
         ...describeTest(wanted, versions),
       });
     } catch (thrown) {
@@ -140,13 +142,13 @@ function describeTest(
 ): Omit<StackTest, 'request' | 'nodes' | 'files'> {
   const identity = identityOf(deployed, config);
   const { triggers = '' } = identityMetadata(identity);
-  const load = loadDigest(deployed.plan);
+  const load = fingerprintOf(deployed.plan).load;
   const last = ownTests(versions).at(-1);
   const isNewLoad = last !== undefined && hasTriggersOf(last, identity) && last.test?.load !== load;
   return {
     label: labelOf(config),
     revision: config.revision,
-    baseline: config.baseline,
+    baseline: baselineOf(config, deployed.plan),
     triggers,
     load,
     ...(isNewLoad && { adjusts: last.submission }),
@@ -168,12 +170,12 @@ async function restoreFiles(
 
 async function upload(
   { storage }: TestContext,
-  { configBucket: bucket }: WantedTest,
-  text: string,
+  { configBucket: bucket, deployed: { text } }: WantedTest,
+  notes: Awaited<ReturnType<typeof storeBaseline>>,
   test: StackTest,
 ): Promise<TestVersion> {
   const { generation, updated } = await storage.write(bucket, planObject, text, 'application/yaml', undefined, {
-    ...metadataOf({ test }),
+    ...metadataOf({ ...notes, test }),
     [formatKey]: String(baseFormat),
   });
   return { submission: `gs://${bucket}/${planObject}#${generation}`, uploadedAt: updated, test, needsNewNodes: true };

@@ -12,7 +12,7 @@ export const requestObject = `${planObject}.test/`;
 /** An update with new triggers writes this object before any change, because it may never get as far as its request. */
 export const revisionObject = `${planObject}.revision/`;
 
-/** The update that brings strictBaseline to a stack writes this object, because it starts no test that could record the key. */
+/** Up to 0.9.0, the update that made a stack's baseline strict wrote this object, because it started no test. */
 export const strictObject = `${planObject}.strict/`;
 
 /** The update that upgrades a stack of a release before 0.10.0 writes this object before any change. */
@@ -20,6 +20,9 @@ export const upgradeObject = `${planObject}.upgrade/`;
 
 /** Holds the object by which an update finds out that it may start machines for an earlier update's test (ADR 158). */
 export const wakeFolder = `${planObject}.wake/`;
+
+/** Holds the baselines of uploaded plans, each under the digest of its content. */
+export const baselineFolder = `${planObject}.baseline/`;
 
 /** A user accepts a run by writing an object with its id here (ADR 161). */
 export const acceptedFolder = `${planObject}.accepted/`;

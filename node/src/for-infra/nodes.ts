@@ -23,7 +23,7 @@ export {
   type StackSettings,
   stackSettings,
   type StackTest,
-  variablesWarning,
+  variablesProblem,
 } from '../server/plan-source/stack.ts';
 export {
   type ClusterProgress,

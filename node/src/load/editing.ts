@@ -3,10 +3,9 @@
  * Like parsing.ts, this takes long to load.
  */
 
-export { type LoadedPlan, textToEdit } from './edit/loaded-plan.ts';
+export { type LoadedPlan, textToEdit, withBaselineData } from './edit/loaded-plan.ts';
 
-// Write the options of a command into a plan, such as --rate, --var, --scenario and --baseline.
-export { applyBaseline } from './edit/apply-baseline.ts';
+// Write the options of a command into a plan, such as --rate, --var and --scenario.
 export { applyOverrides, otherProfilesIn } from './edit/apply-overrides.ts';
 export type { PlanOverrides } from './edit/load-overrides.ts';
 export { selectScenarios, withStackVariables } from './plan/text.ts';

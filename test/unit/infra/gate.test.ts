@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { changedPages, fixedConditions, isBroken, judgeTest } from '../../../infra/src/gate/judge-test.ts';
 import { hasStrictBaseline, labelOf, triggersOf } from '../../../infra/src/config/gate.ts';
 import { parseStackConfig } from '../../../infra/src/config/parse.ts';
-import { loadDigest, loadObstacle, mixDigest, regionChange } from '../../../infra/src/gate/same-load.ts';
+import { loadDigest, loadObstacle, mixDigest, regionChange } from '../../../node/src/load/judge/baseline/same-load.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { describeLoad } from '../../../node/src/load/parsing.ts';
 import { planOf } from '../load/plan/a-plan.ts';

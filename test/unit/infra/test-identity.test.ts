@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { loadStackPlan } from '../../../infra/src/plan-file.ts';
 import { digestOf, identityMetadata } from '../../../infra/src/plan/test-request.ts';
-import { loadDigest, loadObstacle, mixDigest } from '../../../infra/src/gate/same-load.ts';
+import { loadDigest, loadObstacle, mixDigest } from '../../../node/src/load/judge/baseline/same-load.ts';
 import { planHash } from '../../../node/src/load/running.ts';
 import { describeLoad } from '../../../node/src/load/parsing.ts';
 import { planOf } from '../load/plan/a-plan.ts';

@@ -8,7 +8,7 @@ import { addMeasurements, clearMeasurements, createMeasurements } from '../../..
 import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import type { ThresholdReport } from '../../../node/src/load/result/schema/report.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
-import { baselineValue } from '../../../node/src/load/judge/thresholds/baseline.ts';
+import { baselineValue } from '../../../node/src/load/judge/baseline/values.ts';
 import { readResult } from '../../../node/src/load/history/read-result.ts';
 import { featureInput, featurePlan, featureSecond } from '../load/result/feature-sample.ts';
 import { measured } from '../load/result/sample.ts';

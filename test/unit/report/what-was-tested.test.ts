@@ -4,7 +4,7 @@ import { applyBaseline } from '../../../node/src/load/edit/apply-baseline.ts';
 import { summarize } from '../../../node/src/load/history/kept-run.ts';
 import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
 import { overviewOf } from '../../../node/src/load/judge/findings/overview.ts';
-import { partsWithoutLimit, unresolvedThresholds } from '../../../node/src/load/judge/thresholds/applied-baseline.ts';
+import { partsWithoutLimit, unresolvedThresholds } from '../../../node/src/load/judge/baseline/limits.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { checkPlanHere } from '../../../node/src/load/validate/check-plan.ts';
 import { runText } from '../../../node/src/report/compare/words.ts';

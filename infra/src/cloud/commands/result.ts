@@ -86,7 +86,7 @@ export const result: CloudCommand = {
         throw new CloudFailure(`${earlier.message}; to test again, change a trigger`, earlier.exitCode);
       const own = await awaitResult(context, { ...version, bucket, timeoutMs, maxQueuedMs: timeoutMs }, onIncomplete);
       if (!isOwnRun(own.report, version)) throw new CloudFailure(withoutOwnRun(own.report));
-      const judgement = judgeTest(own.report, version, { isStrict: source.outputs.strictBaseline });
+      const judgement = judgeTest(own.report, version);
       await show(own, printReport, ownOutcome(own.report, judgement));
       if (judgement.reason !== undefined) printer.progress(visibleText(`the test failed: ${judgement.reason}`));
       if (judgement.acceptedAt !== undefined) printer.progress(visibleText(testHeadline(own.report, judgement)));

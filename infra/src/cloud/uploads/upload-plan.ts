@@ -1,6 +1,7 @@
 import { metadataOf } from '../../../../node/src/for-infra/nodes.ts';
 import { objectOf, type StackOutputs } from '../../outputs.ts';
 import type { DeployedPlan } from '../../plan-file.ts';
+import { storeBaseline } from '../../operations/store-baseline.ts';
 import type { CloudContext } from '../command.ts';
 import type { StoredObject } from '../../google/storage.ts';
 
@@ -19,7 +20,7 @@ export interface UploadedPlan {
 export async function uploadPlan(
   { printer, storage }: CloudContext,
   outputs: StackOutputs,
-  { files, text }: DeployedPlan,
+  { files, plan, text }: DeployedPlan,
   explicitVariables: readonly string[] = [],
   prepareNodes = (): Promise<boolean> => Promise.resolve(false),
 ): Promise<UploadedPlan> {
@@ -28,8 +29,10 @@ export async function uploadPlan(
     printer.progress(`uploading ${file.object} ...`);
     await storage.writeFile(bucket, file.object, file.location);
   }
+  const ofBaseline = await storeBaseline(storage, bucket, plan.baseline);
   const startsMachines = await prepareNodes();
   const notes = {
+    ...ofBaseline,
     ...(explicitVariables.length > 0 && { explicitVariables }),
     ...(startsMachines && { startsMachines }),
   };

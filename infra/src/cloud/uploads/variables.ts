@@ -1,4 +1,4 @@
-import { stackSettings, stackSettingsOf, variablesWarning } from '../../../../node/src/for-infra/nodes.ts';
+import { stackSettings, stackSettingsOf, variablesProblem } from '../../../../node/src/for-infra/nodes.ts';
 import { parseJson } from '../../../../node/src/lib/text/parse-json.ts';
 import { type PlanOverrides, withStackVariables } from '../../../../node/src/load/editing.ts';
 import { objectOf, type StackOutputs } from '../../outputs.ts';
@@ -12,7 +12,7 @@ export const explicitVariables = (options: PlanOverrides): readonly string[] =>
 
 /**
  * Adds the stack's variables to the options with tutti:uploadVariables, so that the plan is checked as the nodes will run
- * it. Otherwise, loading the plan warns of values that differ. Loading throws CloudFailure if a value does not fit.
+ * it. Loading the plan throws CloudFailure if a value does not fit, or if that key is unset and a value differs.
  */
 export async function withUploadVariables(
   { printer, storage }: CloudContext,
@@ -22,12 +22,12 @@ export async function withUploadVariables(
   const { bucket, object } = objectOf(stackSettingsOf(outputs.plan));
   // A user may only have the right to upload. The nodes set the variables in any case.
   const stored = await unlessRefused(storage.read(bucket, object));
-  const { variables = {}, uploadVariables = false } = parseJson(stackSettings, stored ?? '') ?? {};
+  const { variables = {}, uploadVariables } = parseJson(stackSettings, stored ?? '') ?? {};
   const entries = Object.entries(variables).filter(([name]) => !explicitVariables(options).includes(name));
   if (entries.length === 0) return options;
   const moreVariables: PlanOverrides['moreVariables'] = (text, files) => {
     const { differing, declared, problems } = withStackVariables(text, Object.fromEntries(entries), files);
-    if (!uploadVariables && declared.length > 0) printer.progress(variablesWarning(declared), 'warning');
+    if (uploadVariables === undefined && declared.length > 0) throw CloudFailure.input(variablesProblem(declared));
     if (!uploadVariables || differing.length === 0) return [];
     if (problems.length > 0) throw CloudFailure.input(problems.join('\n'));
     printer.progress(`the stack sets ${differing.join(', ')} (tutti:uploadVariables)`);

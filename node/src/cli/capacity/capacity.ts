@@ -74,7 +74,8 @@ export async function capacity(file: string, options: CapacityOptions): Promise<
   const { duration: _, arrivals, ...overrides } = options;
   const given = await loadPlanOrUrl(file, overrides);
   const passedEnv = readPassedEnv(options, given.plan, given.credentials);
-  const searched = await withRaisedLoad(await withBaseline(given, options), options.load);
+  const use = { history: isCluster ? 'cluster' : 'machine', connection: options, takesOnlyLimits: true } as const;
+  const searched = await withBaseline(await withRaisedLoad(given, options.load), options, use);
   const loaded = { ...searched, arrivals };
   const limits = limitsOf(options, planOf(loaded.plan, loaded.raised));
   const run = isCluster

@@ -34,7 +34,7 @@ export function addCapacityCommand(program: Command): void {
         '  tutti capacity plan.yaml --max 20000 --min 500 --node http://127.0.0.1:8081\n',
     )
     .action(async (file: string, options: CapacityOptions) => (await import('./capacity.ts')).capacity(file, options));
-  addPassEnvOption(addClusterOptions(addBaselineOption(addTargetOptions(command))));
+  addPassEnvOption(addClusterOptions(addBaselineOption(addTargetOptions(command), { mayAccept: false })));
   addRequestOptions(command);
   addFileOption(command, 'write the result to this file or gs:// object: .html, .md or .json; may be repeated');
 }

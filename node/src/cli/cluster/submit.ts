@@ -33,7 +33,8 @@ export async function submit(
     );
   const written = await loadPlanOrUrl(file, options);
   const passedEnv = readPassedEnv(options, written.plan, written.credentials);
-  const loaded = await withBaseline(written, { ...options, node: nodesOf(options) });
+  const connection = { ...options, node: nodesOf(options) };
+  const loaded = await withBaseline(written, options, { history: 'cluster', connection });
   await checkOutputFiles(options.out);
   const client = clientOf(options);
   const cancellation = options.stopOnExit && listenForCancellation();

@@ -24,7 +24,7 @@ const packTutti = (): Buffer => gzipSync(tarOf(packageFiles(fileURLToPath(new UR
 /** Implements `tutti kube run`, and sets the exit code. Rejects with a TuttiError if the plan or a flag is invalid. */
 export async function runOnKubernetes(file: string, options: KubeOptions): Promise<void> {
   const given = await loadPlanOrUrl(file, options);
-  const loaded = await withBaseline(given, options);
+  const loaded = await withBaseline(given, options, { history: null });
   const spec = jobSpecOf(loaded, options, given.credentials);
   if (options.dryRun) {
     const items = previewOf(spec, packTutti(), options.namespace);

@@ -1,44 +1,54 @@
 import type { Command } from 'commander';
-import { withLevel } from '../../lib/progress.ts';
+import { TuttiError } from '../../lib/errors.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import type { LoadedPlan } from '../../load/editing.ts';
-import type { ConnectionOptions } from '../cluster/connect.ts';
 import { printNote } from '../output.ts';
+import type { BaselineUse } from './choose-baseline.ts';
 
 export interface BaselineOptions {
   readonly baseline?: string;
+  readonly accept?: true;
 }
 
-/** Adds `--baseline`. Pass its value to `withBaseline`. */
-export const addBaselineOption = (command: Command): Command =>
+/** Adds `--baseline`, and `--accept` if the command's runs can become a baseline. Pass their values to `withBaseline`. */
+export function addBaselineOption(command: Command, { mayAccept = true } = {}): Command {
   command.option(
-    '--baseline <result>',
-    'the earlier run or saved result that thresholds such as "p95 < baseline + 10%" refer to',
+    '--baseline <results>',
+    'what thresholds such as "p95 < baseline + 10%" refer to: a folder or gs://bucket/prefix/ of results, recent for the history, or one result',
   );
+  return mayAccept
+    ? command.option(
+        '--accept',
+        'with --baseline: accept a change on purpose, and start the baseline anew from this run',
+      )
+    : command;
+}
 
 /**
- * Replaces `baseline` in the plan's thresholds with numbers, or warns that those thresholds are skipped. Rejects with
- * RESULT_UNREADABLE. Loads its code on demand, because most runs have no baseline.
+ * Gives a plan its baseline, or warns that the thresholds on it are skipped. Rejects with RESULT_UNREADABLE, or with
+ * SETTINGS_INVALID if the run could not be compared. Loads its code on demand, because most runs have no baseline.
  */
-export async function withBaseline(
-  loaded: LoadedPlan,
-  options: BaselineOptions & ConnectionOptions,
-): Promise<LoadedPlan> {
-  const { baseline } = options;
+export async function withBaseline<Loaded extends LoadedPlan>(
+  loaded: Loaded,
+  options: BaselineOptions,
+  use: BaselineUse,
+): Promise<Loaded> {
+  const { baseline, accept = false } = options;
   const { length: count } = loaded.plan.baselineThresholds ?? [];
-  if (baseline !== undefined) {
-    const result = await (await import('./open-result.ts')).openResult(baseline, options);
-    if (count === 0)
+  if (baseline === undefined) {
+    if (accept)
+      throw new TuttiError('SETTINGS_INVALID', '--accept needs --baseline, whose runs the accepted one replaces');
+    if (count > 0)
       printNote(
-        'warning: no threshold refers to --baseline, so no time is compared with it; write, for example, "p95 < baseline + 10%"',
+        `warning: skipping ${formatCounted(count, 'threshold')} with a baseline; to compare with earlier results, pass --baseline`,
       );
-    return (await import('../../load/editing.ts')).applyBaseline(loaded, result, (...line) =>
-      printNote(withLevel(...line)),
-    );
+    return loaded;
   }
-  if (count > 0)
+  const { chooseBaseline } = await import('./choose-baseline.ts');
+  const chosen = await chooseBaseline(loaded.plan, baseline, accept, use);
+  if (count === 0)
     printNote(
-      `warning: skipping ${formatCounted(count, 'threshold')} with a baseline; to compare with an earlier result, pass --baseline`,
+      'warning: no threshold refers to --baseline, so no time is compared with it; write, for example, "p95 < baseline + 10%"',
     );
-  return loaded;
+  return (await import('../../load/editing.ts')).withBaselineData(loaded, chosen);
 }

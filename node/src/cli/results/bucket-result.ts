@@ -4,6 +4,7 @@ import { readObjectBytes, tooLarge } from '../../integrations/google/storage/rea
 import { TuttiError } from '../../lib/errors.ts';
 import { maxResultBytes, readResult, unreadableResult } from '../../load/saved-results.ts';
 import { type KeptRun, newestFirst, type RunList, summarize } from '../../load/comparisons.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { gcsClient } from '../../server/clients/gcs-access.ts';
 import { readSettings } from '../../settings/read.ts';
 import { objectOf, readTimeoutMs, retrying, signal } from './out/bucket-objects.ts';
@@ -22,11 +23,14 @@ export async function downloadResult(name: string, client?: StorageClient): Prom
   return (await reading(name, () => readObjectBytes(address, null, signal, readTimeoutMs)))!.bytes;
 }
 
-/**
- * Reads the JSON objects in `gs://bucket` or `gs://bucket/prefix`, newest first, until `count` of them satisfy
- * `isWanted`. Rejects like `downloadResult` if the bucket cannot be listed.
- */
-export async function bucketRuns(name: string, count: number, isWanted: (run: KeptRun) => boolean): Promise<RunList> {
+interface ListedResults {
+  /** The newest comes first. */
+  readonly objects: readonly { readonly key: string; readonly at: string }[];
+  readonly open: (key: string) => Promise<RunReport>;
+}
+
+/** Lists the JSON objects in `gs://bucket` or `gs://bucket/prefix`. Rejects like `downloadResult`, and so does `open`. */
+export async function resultsAt(name: string): Promise<ListedResults> {
   const [, bucket, prefix = ''] = /^gs:\/\/([a-z\d][a-z\d._-]*)(?:\/(.*))?$/.exec(name) ?? [];
   if (bucket === undefined)
     throw unreadableResult(name, 'name a bucket, as in gs://my-results; tutti result shows one run');
@@ -46,6 +50,12 @@ export async function bucketRuns(name: string, count: number, isWanted: (run: Ke
     .filter((file) => /\.json(?:\.gz)?$/i.test(file.name))
     .map((file) => ({ key: `gs://${bucket}/${file.name}`, at: file.metadata.timeCreated ?? '' }))
     .sort((one, other) => Date.parse(other.at) - Date.parse(one.at));
+  return { objects, open: async (key) => readResult(await downloadResult(key, client), key) };
+}
+
+/** Reads the results of `resultsAt` until `count` of them satisfy `isWanted`. Rejects if the bucket cannot be listed. */
+export async function bucketRuns(name: string, count: number, isWanted: (run: KeptRun) => boolean): Promise<RunList> {
+  const { objects, open } = await resultsAt(name);
   const [runs, problems]: [KeptRun[], string[]] = [[], []];
   for (let read = 0; read < objects.length && runs.filter(isWanted).length < count; read += objectsAtOnce) {
     if (read >= Math.max(maxObjectsRead, count)) {
@@ -54,7 +64,7 @@ export async function bucketRuns(name: string, count: number, isWanted: (run: Ke
     }
     const batch = objects.slice(read, read + objectsAtOnce).map(async ({ key, at }) => {
       try {
-        runs.push(summarize(await readResult(await downloadResult(key, client), key), key, at));
+        runs.push(summarize(await open(key), key, at));
       } catch (thrown) {
         if (!(thrown instanceof TuttiError)) throw thrown;
         problems.push(thrown.message);

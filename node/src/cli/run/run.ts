@@ -127,7 +127,7 @@ async function run(file: string | undefined, options: RunOptions, command: Comma
   // Start the generators now, so that they load their code while this process loads the rest of its own.
   launcher.startAhead(settings.generators);
   const given = await (file === undefined ? loadPlanFromEnv(process.env, options) : loadPlanOrUrl(file, options));
-  const written = await withBaseline(given, options);
+  const written = await withBaseline(given, options, { history: 'machine', regions: ['local'] });
   const { withShownTarget, runStandalone } = await import('../../load/running.ts');
   const readSecrets = localSecretReader(settings, readPassedEnv(options, given.plan, given.credentials));
   const loaded = { ...written, plan: withShownTarget(written.plan, await readSecrets(written.plan)) };

@@ -1,7 +1,7 @@
 import { sleepUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { buildReportInSlices, prepareReport } from '../../load/aggregate/build-report.ts';
-import { unresolvedThresholds, withBaselineOf } from '../../load/live-thresholds.ts';
+import { fingerprintOf } from '../../load/baselines.ts';
 import { travellingBytes, withFileName } from '../../load/plan/plan-files.ts';
 import { schedulesOf } from '../../load/plan/schedules.ts';
 import { warning } from '../../load/plan/warning.ts';
@@ -49,7 +49,7 @@ export async function submitAsLeader(
   queues = false,
 ): Promise<Submitted> {
   const checked = await context.checkPlan(planText, fileName, files, passed);
-  const { warnings, shownTarget, baselineThresholds: _, ...plan } = checked;
+  const { warnings, shownTarget, ...plan } = checked;
   const checkTurn = (): void => {
     const { run } = context.state();
     if (queues && run !== null && !isOver(run.phase) && run.submissionId !== submissionId)
@@ -87,11 +87,11 @@ export async function submitAsLeader(
     ...command,
     plan: {
       ...withFileName(plan, fileName),
+      fingerprint: fingerprintOf(plan),
       ...(allWarnings && { warnings: allWarnings }),
       ...(shownTarget && { shownTarget }),
     },
     ...(label && { label }),
-    ...(checked.baselineThresholds && { skippedThresholds: unresolvedThresholds(checked) }),
     ...(expectedRegions ? { expectedRegions } : rememberRegions([...command.expected, ...absent], command.expected)),
   };
   const propose = (): Promise<CommandResult> => {
@@ -116,7 +116,7 @@ async function decideWithoutPlan(
   context: LeaderContext,
   command: Omit<Extract<CommandBody, { kind: 'submitRun' }>, 'plan'>,
 ): Promise<string | null> {
-  const { warnings: _warnings, baselineThresholds: _, ...plan } = await context.checkPlan(placeholderPlan);
+  const { warnings: _warnings, ...plan } = await context.checkPlan(placeholderPlan);
   const { runId } = context.state().submissions.at(-1)!;
   const result = await context.propose({ ...command, runId, plan, planText: placeholderPlan });
   return !result.ok && result.code === 'STALE_COMMAND' ? null : runIdOrThrow(result);
@@ -144,7 +144,7 @@ export async function changeLoadAsLeader(
   const plan = await context.checkPlan(planText, fileName, files);
   return context.exclusively(async () => {
     const { run } = context.state();
-    if (run === null || !differInLoadAlone(run.plan, withBaselineOf(run.plan, plan)) || !takesNewLoad(run)) return null;
+    if (run === null || !differInLoadAlone(run.plan, plan) || !takesNewLoad(run)) return null;
     const result = await context.propose({
       kind: 'changeLoad',
       runId: run.id,

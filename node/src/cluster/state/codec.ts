@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { readingShape } from '../../load/measure/metrics/readings.ts';
 import { invariant } from '../../lib/invariant.ts';
 import {
+  fromBaselineTags,
   fromLiteralFields,
   fromStoredPlan,
   loadCurve,
@@ -258,7 +259,7 @@ export function decodeCommand(data: Uint8Array, index: number): Command {
   );
   if (read.data.kind !== 'submitRun') return unpackUsage(read.data);
   const { allowsForPauses: _, plan, ...submission } = read.data;
-  return { ...submission, plan: fromLiteralFields(fromStoredPlan(plan), format) };
+  return { ...submission, plan: fromBaselineTags(fromLiteralFields(fromStoredPlan(plan), format), format) };
 }
 
 /** Reads the format alone, because this version does not know the shape of a newer command. */

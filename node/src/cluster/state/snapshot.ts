@@ -6,7 +6,13 @@ import { encodeScenario, encodeStep } from '../../load/measure/encoding/encoding
 import { baseFormat, checkReadable, firstFormat } from './formats.ts';
 import { jsonPieces } from './json-pieces.ts';
 import type { ClusterState, Run } from './state.ts';
-import { fromLiteralFields, fromStoredPlan, type StoredPlan, toStoredPlan } from '../../load/plan/stored.ts';
+import {
+  fromBaselineTags,
+  fromLiteralFields,
+  fromStoredPlan,
+  type StoredPlan,
+  toStoredPlan,
+} from '../../load/plan/stored.ts';
 
 type EncodedRun = Omit<Run, 'plan' | 'regions' | 'secondsPerStep' | 'timeline' | 'elections'> &
   Partial<Pick<Run, 'timeline' | 'elections'>> & {
@@ -101,7 +107,7 @@ export function decodeSnapshot(bytes: Uint8Array): ClusterState {
       ...emptySeries,
       elections: [],
       ...kept,
-      plan: fromLiteralFields(fromStoredPlan(run.plan), format),
+      plan: fromBaselineTags(fromLiteralFields(fromStoredPlan(run.plan), format), format),
       regions: run.regions.map(decodeRegion),
     },
   };

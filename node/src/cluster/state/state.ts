@@ -103,7 +103,7 @@ export interface Run extends TimeSeries {
   readonly label?: string;
   /** The regions that should take part. Without this field, they are the regions of the expected agents. */
   readonly expectedRegions?: readonly string[];
-  /** The texts of the thresholds that got no limit from a baseline. */
+  /** Up to 0.9.0, the texts of the thresholds that got no limit from a baseline. Later plans have them themselves. */
   readonly skippedThresholds?: readonly string[];
   /** Present if the client has passed values for this run. They are only in the memory of the nodes (ADR 130). */
   readonly hasPassedValues?: true;

@@ -1,4 +1,4 @@
-import type { Threshold } from '../plan/thresholds.ts';
+import { type Threshold, thresholdId } from '../plan/thresholds.ts';
 import { describeStatus } from '../plan/steps.ts';
 import { flawsBeyondLostNodes, heldLoadOf, slowdownsOf } from '../judge/index.ts';
 import { rampOf } from './growing-load.ts';
@@ -8,7 +8,8 @@ import { neverRan, tooShortFor, withLoadTimes } from './build-rates.ts';
 import { totalsOf } from './build-steps.ts';
 import { prepareSummary, summaryOf } from './report-summary.ts';
 import type { ReportInput } from './report-input.ts';
-import { judgeDefaults, judgeIncomplete, judgeThresholds, partsWithoutLimit } from '../judge/thresholds/index.ts';
+import { judgeDefaults, judgeIncomplete, judgeThresholds } from '../judge/thresholds/index.ts';
+import { partsWithoutLimit, withComparison } from '../judge/baseline/index.ts';
 import { withBatches, withTimelines } from './periods.ts';
 import { buildCourse, type Course, examine, risesOf, type Subject, withCourse } from '../judge/course/index.ts';
 import { outagesIn } from './build-outages.ts';
@@ -51,6 +52,7 @@ export function buildReport(input: ReportInput): RunReport {
   const stages = stagesOf(input, seconds, course);
   const timelines = { ...timed, ...accounts, ...stages };
   const ramp = rampOf(input, timelines, thresholds);
+  const { judgesBaseline } = rulesOf(input.run);
   const report: RunReport = {
     schema: 'tutti.report/1',
     run: input.run,
@@ -61,6 +63,8 @@ export function buildReport(input: ReportInput): RunReport {
     ...(input.teardown && { teardown: input.teardown }),
     ...(samples.length > 0 && {
       thresholds: thresholds.map(({ threshold, report }) => ({
+        ...(judgesBaseline &&
+          ({ id: thresholdId(threshold), kind: threshold.baseline ? 'baseline' : 'fixed' } as const)),
         ...report,
         ...(judgesFailures(threshold, scenarios) && { judgesFailures: true }),
         condition: conditionOf(threshold),
@@ -94,7 +98,8 @@ export function buildReport(input: ReportInput): RunReport {
     summary.whole,
     input,
   );
-  return withWarnings(withGauges(withCourse(withResponses(measured, responses, input.settled), course)), input);
+  const whole = withWarnings(withGauges(withCourse(withResponses(measured, responses, input.settled), course)), input);
+  return judgesBaseline && input.plan.baseline ? withComparison(whole, input.plan.baseline) : whole;
 }
 
 /** Fails the thresholds that passed although too many values of their metric are missing. */
@@ -193,6 +198,9 @@ function conditionOf({
   limit: _limit,
   abortOnFail: _abort,
   each: _each,
+  position: _position,
+  baseline: _margin,
+  regionLimits: _limits,
   status,
   ...rest
 }: Threshold): ThresholdCondition {

@@ -2,7 +2,6 @@ import { getOrAdd } from '../../lib/collections.ts';
 import { timeOf } from '../judge/course/index.ts';
 import { loadOf, mapSteps, type ReportInput, type RunResponses } from './report-input.ts';
 import {
-  baselineBinsOf,
   byAddress,
   changesOf,
   type ObservedStep,
@@ -13,6 +12,7 @@ import {
 import { partialStatuses, sumOfBins } from '../measure/response-bins.ts';
 import { distinctCount, sentCount } from '../measure/sent.ts';
 import type { Series } from '../measure/timeline/timeline.ts';
+import { baselineBinsOf } from '../judge/baseline/index.ts';
 import { isMeasured } from '../plan/metrics.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { ResponseChange, RunReport, StepResponses } from '../result/schema/report.ts';

@@ -27,7 +27,9 @@ type Copied = 'missing' | 'stripeChanges' | 'loadChanges' | 'firedPerSecond' | '
 export interface ReportInput extends RunState, Pick<RunReport, 'setup' | 'teardown' | Copied> {
   /** The names of scenarios and steps, in the order of the measurements. A `Plan` has this shape. */
   readonly plan: Pick<JudgedPlan, 'thresholds' | 'monitoring'> &
-    Partial<Pick<Plan, 'load' | 'workers' | 'sets' | 'warnings' | 'metrics' | 'code' | 'metadata'>> & {
+    Partial<
+      Pick<Plan, 'load' | 'workers' | 'sets' | 'warnings' | 'metrics' | 'code' | 'baseline' | 'baselineThresholds'>
+    > & {
       readonly scenarios: readonly ReportedScenario[];
       readonly tables?: readonly DataTable[];
     };

@@ -1,5 +1,6 @@
 import { sumBy, sumOfKnown } from '../../lib/sum.ts';
-import { baselineTag, type MeasuredRegion, unresolvedThresholds, valueOfTag } from '../judge/thresholds/index.ts';
+import { unresolvedThresholds } from '../judge/baseline/index.ts';
+import type { MeasuredRegion } from '../judge/thresholds/index.ts';
 import { zeroCounts, type IterationCounts } from '../measure/measurements.ts';
 import { addCounts } from '../measure/merge.ts';
 import type { Timeline } from '../measure/timeline/timeline.ts';
@@ -28,7 +29,7 @@ export interface RunTally extends Pick<RunReport['run'], 'id' | 'planHash' | 'su
   readonly incomplete?: true;
   readonly label?: string | undefined;
   readonly plan: Plan;
-  /** Replaces `plan.baselineThresholds`, which a plan from the log lacks. */
+  /** Replaces `plan.baselineThresholds`, which a stored plan of 0.9.0 lacks. */
   readonly skippedThresholds?: readonly string[];
   readonly rules: RunReport['run']['rules'];
   readonly startedAtUnixMs: number | null;
@@ -109,7 +110,7 @@ export function reportInputOf(
     ...worstLoss({ ...tally, ...rest, loads, termsOfLoads }),
     allowedShare,
   };
-  const baseline = valueOfTag(plan, baselineTag);
+  const baseline = plan.baseline?.name;
   return {
     run: {
       id,
@@ -130,6 +131,7 @@ export function reportInputOf(
       target: shownTargetOf(plan),
       ...(plan.traceUrl !== undefined && { traceUrl: plan.traceUrl }),
       ...(baseline !== undefined && { baseline }),
+      ...(plan.fingerprint && { fingerprint: plan.fingerprint }),
       ...(rules !== undefined && { rules, bodies: plan.showBodies ? 'shown' : 'withheld' }),
       ended,
       ...(tally.incomplete && { incomplete: true }),

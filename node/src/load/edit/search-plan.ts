@@ -2,14 +2,20 @@ import { TuttiError } from '../../lib/errors.ts';
 import { sumBy } from '../../lib/sum.ts';
 import { formatDurationMs } from '../../lib/text/units.ts';
 import type { Capacity, PlannedRun } from '../judge/index.ts';
-import { covers } from '../judge/thresholds/index.ts';
+import { covers, splitByRegion } from '../judge/thresholds/index.ts';
 import { journeyMs, rateOf } from '../plan/estimates.ts';
 import { gracefulStopMsOf, planLimits } from '../plan/limits.ts';
 import { monitoringLimits, queryOf } from '../plan/monitoring.ts';
 import type { Plan } from '../plan/plan.ts';
 import { at, listAt } from '../plan/raw-values.ts';
 import { type Schedule, schedulesOf } from '../plan/schedules.ts';
-import { describeThreshold, isKnownOnlyAtEnd, isUpperLimit, type Threshold } from '../plan/thresholds.ts';
+import {
+  describeLimit,
+  describeThreshold,
+  isKnownOnlyAtEnd,
+  isUpperLimit,
+  type Threshold,
+} from '../plan/thresholds.ts';
 import { readDocument } from '../plan/document.ts';
 import { withValue } from './apply-overrides.ts';
 import { type LoadedPlan, withText } from './loaded-plan.ts';
@@ -148,10 +154,19 @@ function thresholdsFor(
   durationMs: number,
 ): object[] {
   const { scenarios, thresholds = [], baselineThresholds = [] } = plan;
-  const written = listAt(root, 'thresholds').filter((_, index) =>
-    baselineThresholds.every(({ position }) => position !== index),
-  );
-  return thresholds.flatMap((threshold, index) => {
+  const all = listAt(root, 'thresholds') as readonly object[];
+  const fixed = all.filter((_, index) => baselineThresholds.every(({ position }) => position !== index));
+  // A threshold on the baseline can have no time window, so the search writes its limit out.
+  const parts = thresholds.flatMap((threshold): readonly (readonly [Threshold, object])[] => {
+    if (threshold.position === undefined) return [[threshold, fixed.shift()!]];
+    const regions = (threshold.regionLimits ?? []).map(([region]) => ({ region }));
+    return splitByRegion(threshold, regions).map((part) => {
+      const { statistic, operator, scenario, step, region } = part;
+      const expect = `${statistic} ${operator} ${describeLimit(part)}`;
+      return [part, { ...all[threshold.position!], expect, each: undefined, scenario, step, region }];
+    });
+  });
+  return parts.flatMap(([threshold, written]) => {
     if (judgesLoad(threshold)) return [];
     // A background load may have used up its iterations by the end of the warm-up.
     const isOfRaised = raised.scenarios.some((position) => covers(threshold, scenarios[position]!));
@@ -165,7 +180,7 @@ function thresholdsFor(
       );
     const startMs = windowMs > (ownMs ?? 0) ? windowMs : ownMs;
     const from = startMs === undefined ? undefined : `${startMs}ms`;
-    const abortOnFail = isKnownOnlyAtEnd(threshold) ? undefined : at(written[index], 'abortOnFail');
-    return [{ ...(written[index] as object), from, to: undefined, abortOnFail }];
+    const abortOnFail = isKnownOnlyAtEnd(threshold) ? undefined : at(written, 'abortOnFail');
+    return [{ ...written, from, to: undefined, abortOnFail }];
   });
 }

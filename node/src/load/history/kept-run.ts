@@ -23,8 +23,7 @@ export interface RunList {
 const maxStepsInOutline = 10;
 
 /**
- * Identifies an unnamed plan by its file and its steps. Its hash would not work, because each baseline changes the
- * plan's text.
+ * Identifies an unnamed plan by its file and its steps. Its hash would not work, because options and a baseline change it.
  */
 function outlineOf(report: RunReport): readonly string[] {
   const { planFile } = report.run;

@@ -8,13 +8,13 @@ export const isLossAllowed = ({ lost }: Verdict): boolean => lost !== undefined 
 
 /** Returns whether an ended run fails because responses may have been other pages than its steps meant. */
 export const failsByDoubt = ({ run, responseChanges = [] }: Pick<RunReport, 'run' | 'responseChanges'>): boolean =>
-  responseChanges.length > 0 && run.ended !== null && rulesOf(run).failsByDefault;
+  responseChanges.some(({ isAccepted }) => !isAccepted) && run.ended !== null && rulesOf(run).failsByDefault;
 
 /** Returns the exit code of `tutti run` and `tutti submit --wait`. */
 export function exitCodeOf(
   report: Pick<
     RunReport,
-    'run' | 'verdict' | 'thresholds' | 'defaultThresholds' | 'responseChanges' | 'totals' | 'teardown'
+    'run' | 'verdict' | 'thresholds' | 'defaultThresholds' | 'responseChanges' | 'totals' | 'teardown' | 'baseline'
   >,
 ): ExitCode {
   const { run, thresholds = [], defaultThresholds = [] } = report;
@@ -22,7 +22,7 @@ export function exitCodeOf(
   if (run.ended === 'stopped' && !thresholds.some(({ stoppedRun }) => stoppedRun)) return exitCodes.stopped;
   if (run.state === 'aborted') return exitCodes.aborted;
   const hasFailed = [...thresholds, ...defaultThresholds].some(({ passed }) => passed === false);
-  if (hasFailed || failsByDoubt(report)) return exitCodes.thresholdsFailed;
+  if (hasFailed || failsByDoubt(report) || report.baseline?.failure !== undefined) return exitCodes.thresholdsFailed;
   switch (isLossAllowed(report.verdict) ? 'valid' : report.verdict.kind) {
     case 'valid':
       if (isTotalFailure(report)) return exitCodes.thresholdsFailed;

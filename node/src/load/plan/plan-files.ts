@@ -51,6 +51,9 @@ export interface NamedFile {
 
 export const noFiles: PlanFiles = {};
 
+/** Among the files of a plan, this one holds its `Baseline` as JSON, so that the text of the plan stays as it is written. */
+export const baselineFile = '.tutti-baseline.json';
+
 export const missingFileAt = (path: Path): Violation => ({
   path,
   code: 'missingFile',

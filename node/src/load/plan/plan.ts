@@ -3,7 +3,6 @@ import type { FlowNode } from './flow-node.ts';
 import type { RequestSpec } from './kinds/kind.ts';
 import type { Step } from './kinds/kinds.ts';
 import type { StoredPlan } from './shape/plan-shape.ts';
-import type { BaselineThreshold } from './thresholds.ts';
 import type { Warning } from './warning.ts';
 
 export type { FlowNode, Step };
@@ -20,9 +19,10 @@ export interface Plan extends Omit<StoredPlan, 'scenarios' | 'setup' | 'teardown
   readonly load: Load;
   readonly largeFiles?: readonly LargeFile[];
   readonly warnings?: readonly Warning[];
-  /** The thresholds that refer to an earlier run. The command turns them into `thresholds`, or they are skipped. */
-  readonly baselineThresholds?: readonly BaselineThreshold[];
 }
+
+export type Baseline = NonNullable<Plan['baseline']>;
+export type Fingerprint = NonNullable<Plan['fingerprint']>;
 
 export interface Scenario extends Omit<StoredPlan['scenarios'][number], 'steps' | 'load' | FlowKey> {
   readonly steps: readonly Step[];

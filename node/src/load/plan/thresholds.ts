@@ -1,4 +1,5 @@
 import { clip } from '../../lib/text/clip.ts';
+import { hashOfText } from '../../lib/text/hash.ts';
 import { formatDurationMs, parseDurationMs, parseExactMs, type ParseResult } from '../../lib/text/units.ts';
 import type { ErrorCategory } from './statuses.ts';
 import type { Selection } from './step-classes.ts';
@@ -38,21 +39,26 @@ export interface Threshold extends Condition {
   readonly fromMs?: number;
   readonly toMs?: number;
   readonly abortOnFail?: true;
+  /** These two are present if the limit comes from a baseline, as in `BaselineThreshold`. */
+  readonly position?: number;
+  readonly baseline?: Margin;
+  /** With `each: region`, the limits that replace `limit`. */
+  readonly regionLimits?: readonly (readonly [region: string, limit: number])[];
 }
 
 /** A threshold whose limit is the value of an earlier run, times `factor`, plus `offset` in the unit of the limit. */
 export interface BaselineThreshold extends Omit<Threshold, 'limit'> {
   /** Its position among all thresholds in the text of the plan. */
   readonly position: number;
-  readonly baseline: Baseline;
+  readonly baseline: Margin;
 }
 
-interface Baseline {
+interface Margin {
   readonly factor: number;
   readonly offset: number;
 }
 
-type WrittenCondition = Condition | (Omit<Condition, 'limit'> & { readonly baseline: Baseline });
+type WrittenCondition = Condition | (Omit<Condition, 'limit'> & { readonly baseline: Margin });
 
 export interface Condition {
   /** The type of one of the plan's metrics, or `time` for a server timing. Absent for a built-in metric. */
@@ -131,7 +137,7 @@ export function parseCondition(text: string, type?: MetricType): ParseResult<Wri
  * Parses a limit such as `baseline + 10%`. The percentage is relative to the baseline. For a share it means percentage
  * points, because the baseline is often 0.
  */
-function baselineOf(figure: Figure, written: string): ParseResult<Baseline> {
+function baselineOf(figure: Figure, written: string): ParseResult<Margin> {
   const [all, sign, margin] = /^baseline(?:\s*([+-])\s*(\S.*))?$/s.exec(written) ?? [];
   if (all === undefined)
     return { ok: false, message: `"${clip(written)}" is not a limit; write, for example, baseline + 10%` };
@@ -173,6 +179,16 @@ function limitOf(figure: Figure, written: string): ParseResult<number> {
   }
   if (amount !== undefined && percent === '') return { ok: true, value: Number(amount) };
   return { ok: false, message: `"${clip(written)}" is not a number; write, for example, ${statistic} < 100` };
+}
+
+/** Identifies a threshold, or one part of it, by what the plan says. It is the same in every run, whatever the baseline. */
+export function thresholdId(threshold: Threshold | BaselineThreshold): string {
+  const { metric, statistic, operator, scenario, step, region, only, each, status, outcome, error } = threshold;
+  const { baseline, fromMs, toMs } = threshold;
+  const limit = baseline ? [baseline.factor, baseline.offset] : (threshold as Threshold).limit;
+  const filters = [only, each, status && describeStatus(status), outcome, error, fromMs, toMs];
+  const hash = hashOfText(JSON.stringify([metric, statistic, operator, limit, scenario, step, region, ...filters]));
+  return hash.toString(16).padStart(8, '0');
 }
 
 /** Describes a threshold in the words of the plan, as in `responseTime p95 < 500ms (step Log in, from 1m to 5m)`. */

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { systemClock, type Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
+import { fingerprintOf } from '../judge/baseline/index.ts';
 import { planHash } from '../validate/plan-hash.ts';
 import { stoppedGraceMs } from '../plan/limits.ts';
 import { buildReport, prepareReport, type ReportInput } from '../aggregate/build-report.ts';
@@ -73,7 +74,8 @@ class StandaloneRun implements RunControls {
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
     this.id = plan.metadata.runId ?? `run-${randomUUID().slice(0, 8)}`;
-    this.#result = new StandaloneResult(plan, { id: this.id, planHash: planHash(planText, files) });
+    const tested = { ...plan, fingerprint: fingerprintOf(plan) };
+    this.#result = new StandaloneResult(tested, { id: this.id, planHash: planHash(planText, files) });
     this.#load = new StandaloneLoad(this.id, options, this.#clock, this.#result);
     this.#monitor = new Monitor(options, this.#clock, options.unixMs);
   }

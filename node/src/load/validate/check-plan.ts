@@ -1,5 +1,8 @@
 import { TuttiError } from '../../lib/errors.ts';
-import type { PlanFiles } from '../plan/plan-files.ts';
+import { parseJson } from '../../lib/text/parse-json.ts';
+import { withBaseline } from '../judge/baseline/index.ts';
+import { baselineFile, type PlanFiles } from '../plan/plan-files.ts';
+import { baselineShape } from '../plan/stored.ts';
 import { describePlanProblems, parsePlan } from '../plan/text.ts';
 import type { Plan, PlanParseResult, PlanProblem } from '../plan/plan.ts';
 import { withWarnings } from './warnings/plan-warnings.ts';
@@ -24,10 +27,16 @@ export function planOrThrow(parsed: PlanParseResult, fileName = 'plan'): Plan {
   return parsed.plan;
 }
 
-/** Parses a plan, refuses it if it would not do what it says, and adds its warnings. */
+/** Parses a plan, refuses it if it would not do what it says, and adds its baseline and its warnings. */
 export function parseAndWarn(text: string, files?: PlanFiles): PlanParseResult {
   const parsed = parsePlan(text, files, findMistakes);
-  return parsed.ok ? { ok: true, plan: withWarnings(parsed.plan) } : parsed;
+  if (!parsed.ok) return parsed;
+  const sent = files?.[baselineFile];
+  if (sent === undefined) return { ok: true, plan: withWarnings(parsed.plan) };
+  const baseline = typeof sent === 'string' ? parseJson(baselineShape, Buffer.from(sent, 'base64').toString()) : null;
+  if (baseline !== null) return { ok: true, plan: withWarnings(withBaseline(parsed.plan, baseline)) };
+  const message = `the file ${baselineFile} is not a baseline; only --baseline should send it`;
+  return { ok: false, problems: [{ line: 1, column: 1, field: '', message }] };
 }
 
 /** Checks a plan on the thread of the caller, which may take seconds. A node uses a `PlanChecker` instead. */

@@ -10,7 +10,6 @@ import { unlessDeposed } from '../status/leader-journal.ts';
 import { filesDigestIn, versionOf } from './names.ts';
 import type { PlanVersions, PlanVersionsOptions } from './plan-versions.ts';
 import { type SourcedPlan, submissionOf } from './source.ts';
-import { variablesWarning } from './stack.ts';
 import type { StopWatcher } from './stop-watcher.ts';
 
 /** A shorter wait for other nodes gets no record. */
@@ -111,10 +110,7 @@ export class PlanSubmitter {
     const { context, journal, log, onReload, source } = this.#options;
     const version = versionOf(plan.submissionId);
     const checked = await context.checkPlan(plan.text, source.name, plan.files);
-    const warnings = [
-      ...profileWarnings(plan, checked.profile),
-      ...(plan.differingVariables ? [variablesWarning(plan.differingVariables)] : []),
-    ];
+    const warnings = profileWarnings(plan, checked.profile);
     const decision = journal.decision()?.submissionId === plan.submissionId ? journal.decision() : undefined;
     if (decision !== undefined && decision.runId !== null) {
       await this.#versions.note(null);

@@ -20,8 +20,6 @@ export interface SourcedPlan {
   };
   /** The profile of the stack's own plan, if it does not apply to uploads. */
   readonly stackProfile?: string;
-  /** The variables for which the stack has other values, if those do not apply to uploads. */
-  readonly differingVariables?: readonly string[];
   /** The regions in which the stack has nodes. */
   readonly stackRegions?: readonly string[];
   /** When the stack's time limit stops this node. */

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { parseJson } from '../../lib/text/parse-json.ts';
+import { comparisonShape } from '../../load/plan/stored.ts';
 
 /** What a stack tells its nodes through the config bucket (ADR 151). Both sides ignore fields that they do not know. */
 
@@ -9,7 +10,7 @@ export const stackSettings = z.object({
   /** tutti:uploadProfile, with which every plan in the bucket runs. */
   uploadProfile: z.string().nullable(),
   variables: z.record(z.string(), z.string()).optional(),
-  /** Whether `variables` apply to uploaded plans too. */
+  /** Whether `variables` apply to uploaded plans too. If it is unset, an upload with other values is refused. */
   uploadVariables: z.boolean().optional(),
   regions: z.array(z.string()).readonly().optional(),
   /** False once the stack has no tutti:plan, which withdraws a test that is still queued. */
@@ -24,25 +25,15 @@ export const stackSettings = z.object({
 });
 export type StackSettings = Readonly<z.output<typeof stackSettings>>;
 
-/** How a test relates to its baseline (ADR 161). Only later commands read this, and not the nodes. */
-const comparison = z.object({
-  /** With `unused`, no threshold refers to the baseline. With `impossible`, `obstacle` says why. */
-  kind: z.enum(['first', 'compared', 'unused', 'impossible']),
-  obstacle: z.string().optional(),
+/** How a test relates to its baseline (ADR 161). It outlasts the result, and only later commands read it. */
+const comparison = comparisonShape.extend({
+  /** False if a release up to 0.9.0 has started the test with a lenient baseline. */
   isStrict: z.boolean(),
-  /** The hashes of the thresholds that have fixed limits. */
-  fixed: z.array(z.number()),
-  /** The hashes of the thresholds on the baseline, and whether the baseline's own test had one that is not among them. */
+  /** Only up to 0.9.0, whose results do not say so: the hashes of the thresholds that have fixed limits. */
+  fixed: z.array(z.number()).optional(),
+  /** The `thresholds` and the `mix` of its fingerprint. */
   relative: z.array(z.number()).optional(),
-  lacksThreshold: z.boolean().optional(),
-  /** Its `mixDigest`. */
   mix: z.string().optional(),
-  /** The share of failures in the baseline. */
-  failedShare: z.number().optional(),
-  /** The last accepted run, or else the first baseline. Each test passes it on, so it outlasts its result. */
-  origin: z.object({ name: z.string(), p95: z.number(), isAccepted: z.boolean() }).optional(),
-  /** The pages that accepted runs got within a run: a hash of step and address, and the size. Each test passes them on. */
-  acceptedPages: z.array(z.tuple([z.number(), z.number()])).optional(),
   /** For a rollback, the version of the plan with which its revision had passed. */
   rollsBackTo: z.string().optional(),
   /** Present if no node had read the previous test, which therefore has left nothing that a clean-up could delete. */
@@ -72,6 +63,8 @@ export type StackTest = Readonly<z.output<typeof stackTest>>;
 const uploadNotes = z.object({
   /** Present if the stack itself has uploaded this version. */
   test: stackTest.optional(),
+  /** The object beside the plan that holds its baseline. */
+  baselineObject: z.string().optional(),
   /** The variables that were set with `--var`, and that the stack's values must not replace. */
   explicitVariables: z.array(z.string()).readonly().optional(),
   /** Whether the uploader starts stopped machines, for which the plan should wait. */
@@ -85,7 +78,7 @@ export const metadataOf = (notes: UploadNotes): Readonly<Record<string, string>>
 export const notesIn = ({ tutti }: Readonly<Record<string, unknown>>): UploadNotes =>
   (typeof tutti === 'string' ? parseJson(uploadNotes, tutti) : null) ?? {};
 
-/** Warns that an uploaded plan has other values than the stack. It shows no values, since the plan's may be secret. */
-export const variablesWarning = (names: readonly string[]): string =>
-  `an uploaded plan keeps its own ${names.length === 1 ? 'value for the variable' : 'values for the variables'} ${names.join(', ')}, ` +
-  'which the stack sets differently; to give uploads the values of the stack, set tutti:uploadVariables to true';
+/** Says why an upload with other values than the stack's is refused. It shows no values, since the plan's may be secret. */
+export const variablesProblem = (names: readonly string[]): string =>
+  `an uploaded plan has ${names.length === 1 ? 'another value for the variable' : 'other values for the variables'} ${names.join(', ')} ` +
+  "than tutti:variables, so its load might go to another target; set tutti:uploadVariables to true for the stack's values, or to false for the plan's own";

@@ -1,11 +1,17 @@
 import { type Clock, waitUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { collectPlanFiles, type PlanChecker } from '../../load/parsing.ts';
-import { type FileSummary, isOutside, type NamedFile, type PlanFiles } from '../../load/plan/plan-files.ts';
+import {
+  baselineFile,
+  type FileSummary,
+  isOutside,
+  type NamedFile,
+  type PlanFiles,
+} from '../../load/plan/plan-files.ts';
 import { filesDigest } from '../../load/running.ts';
 import { versionOf } from './names.ts';
 import { type PlanSource, type SourcedPlan, type SourceListener, VersionError } from './source.ts';
-import type { StackSettings, UploadNotes } from './stack.ts';
+import { type StackSettings, type UploadNotes, variablesProblem } from './stack.ts';
 
 export interface FilesOptions {
   readonly filesNamedIn: (planText: string, files: PlanFiles) => Promise<readonly NamedFile[]>;
@@ -90,7 +96,8 @@ async function complete(plan: SourcedPlan, options: FilesOptions, signal: AbortS
     const settings: Partial<StackSettings> & UploadNotes = (await stack?.read(plan.submissionId, signal)) ?? {};
     const { profile = null, uploadProfile = null, test } = settings;
     const profiled = uploadProfile === null ? plan.text : await stack!.withProfile(plan.text, uploadProfile);
-    const { text, files, missing, differing } = await readWithVariables(profiled, settings, options, signal);
+    const { text, files, missing } = await readWithVariables(profiled, settings, options, signal);
+    const baseline = await readBaseline(settings, options, signal);
     const id = plan.submissionId + (uploadProfile === null ? '' : `+profile:${encodeURIComponent(uploadProfile)}`);
     const readAgain = (later: AbortSignal): Promise<SourcedPlan> => complete(plan, options, later);
     const stackRegions = test === undefined ? settings.regions : Object.keys(test.nodes);
@@ -99,9 +106,9 @@ async function complete(plan: SourcedPlan, options: FilesOptions, signal: AbortS
       text,
       submissionId: id,
       ...(Object.keys(files).length > 0 && { files, submissionId: `${id}+files:${filesDigest(files)}` }),
+      ...(baseline !== null && { files: { ...files, [baselineFile]: baseline } }),
       ...(missing.length > 0 && { missing: { paths: missing, readAgain } }),
       ...(profile !== null && uploadProfile === null && { stackProfile: profile }),
-      ...(differing?.length && { differingVariables: differing }),
       ...(stopsAtUnixMs < Infinity && { stopsAtUnixMs }),
       ...(stackRegions && { stackRegions }),
       ...((settings.startsMachines === true || settings.idleMinutes !== undefined) && { startsMachines: true }),
@@ -116,27 +123,40 @@ async function complete(plan: SourcedPlan, options: FilesOptions, signal: AbortS
   }
 }
 
+/** The object is named after its content, so the version of the plan stands for it too. */
+async function readBaseline(
+  { baselineObject }: UploadNotes,
+  { readFile }: FilesOptions,
+  signal: AbortSignal,
+): Promise<string | null> {
+  if (baselineObject === undefined) return null;
+  const content = isOutside(baselineObject) ? null : await readFile(baselineObject, signal);
+  if (Buffer.isBuffer(content)) return content.toString('base64');
+  throw new TuttiError('PLAN_INVALID', `the baseline of the plan is gone (${baselineObject}); start the test again`);
+}
+
 interface PlanContent {
   readonly text: string;
   readonly files: PlanFiles;
   readonly missing: readonly string[];
-  /** The variables that keep another value than the stack's. */
-  readonly differing?: readonly string[];
 }
 
 async function readWithVariables(
   text: string,
-  { variables = {}, uploadVariables = false, explicitVariables = [], test }: Partial<StackSettings> & UploadNotes,
+  { variables = {}, uploadVariables, explicitVariables = [], test }: Partial<StackSettings> & UploadNotes,
   options: FilesOptions,
   signal: AbortSignal,
 ): Promise<PlanContent> {
   const entries = Object.entries(variables).filter(([name]) => !explicitVariables.includes(name));
   // A test has its values in its text, and the stack's may already be those of the next revision.
-  if (test !== undefined || entries.length === 0) return readFiles(text, options, signal);
+  if (test !== undefined || entries.length === 0 || uploadVariables === false) return readFiles(text, options, signal);
   const set = (files?: PlanFiles): ReturnType<PlanChecker['withVariables']> =>
     options.stack!.withVariables(text, Object.fromEntries(entries), files);
   const first = await set();
-  if (!uploadVariables) return { ...(await readFiles(text, options, signal)), differing: first.declared };
+  if (uploadVariables === undefined) {
+    if (first.declared.length > 0) throw new TuttiError('PLAN_INVALID', variablesProblem(first.declared));
+    return readFiles(text, options, signal);
+  }
   // Variables may choose the included files, which may read further variables.
   const content = await readFiles(first.text, options, signal);
   const second = await set(content.files);

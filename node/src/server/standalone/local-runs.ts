@@ -2,7 +2,7 @@ import type { RunService, StopRequest, Submitted } from '../../cluster/coordinat
 import { TuttiError } from '../../lib/errors.ts';
 import type { LoadedPlan } from '../../load/editing.ts';
 import type { CheckPlan } from '../../load/parsing.ts';
-import { fileAt, type PlanFiles, withoutNamesakes } from '../../load/plan/plan-files.ts';
+import { baselineFile, fileAt, type PlanFiles, withoutNamesakes } from '../../load/plan/plan-files.ts';
 import { isStoppable, type LiveRun, type RunProgress } from '../../load/result/progress.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { planHash, type RunControls } from '../../load/running.ts';
@@ -121,7 +121,10 @@ export class LocalRuns implements RunService {
     const first = this.#first?.files ?? {};
     const unambiguous = withoutNamesakes(sent ?? {}, Object.keys(first));
     const kept = Object.entries(first).filter(
-      ([path, file]) => typeof file !== 'string' && fileAt(unambiguous, path) === null,
+      // The baseline was chosen for that very plan.
+      ([path, file]) =>
+        (path === baselineFile ? text === this.#first!.text : typeof file !== 'string') &&
+        fileAt(unambiguous, path) === null,
     );
     const files = kept.length === 0 ? sent : { ...sent, ...Object.fromEntries(kept) };
     const plan = await this.#options.checkPlan(text, fileName, files);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { IntervalRecorder } from '../../../../node/src/load/generator/engine/interval-recorder.ts';
 import { compareRuns } from '../../../../node/src/load/judge/compare/compare.ts';
-import { baselineValue } from '../../../../node/src/load/judge/thresholds/baseline.ts';
+import { baselineValue } from '../../../../node/src/load/judge/baseline/values.ts';
 import { talliedIn } from '../../../../node/src/load/measure/during-load.ts';
 import { countExtra } from '../../../../node/src/load/measure/extras.ts';
 import type { Interval } from '../../../../node/src/load/measure/measurements.ts';

@@ -10,7 +10,7 @@ import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { timeNotes } from '../../../../node/src/load/judge/findings/time-notes.ts';
 import { worstFailures } from '../../../../node/src/load/figures/undiluted.ts';
 import { headlineOf } from '../../../../node/src/load/judge/findings/headline.ts';
-import { baselineValue } from '../../../../node/src/load/judge/thresholds/baseline.ts';
+import { baselineValue } from '../../../../node/src/load/judge/baseline/values.ts';
 import { judgeThresholds } from '../../../../node/src/load/judge/thresholds/judge.ts';
 import { samplesOf } from '../../../../node/src/load/judge/thresholds/windows.ts';
 import { intervalToJson } from '../../../../node/src/load/measure/encoding/encoding.ts';

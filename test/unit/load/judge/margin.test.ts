@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
-import { shortTestWarning, typicalValue } from '../../../../node/src/load/judge/thresholds/margin.ts';
+import { shortTestWarning, typicalValue } from '../../../../node/src/load/judge/baseline/margin.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { Random } from '../../../simulation/world/random.ts';
 import { planOf } from '../plan/a-plan.ts';

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { headlineOf } from '../../../../node/src/load/judge/findings/headline.ts';
-import { baselineValue } from '../../../../node/src/load/judge/thresholds/baseline.ts';
+import { baselineValue } from '../../../../node/src/load/judge/baseline/values.ts';
 import { measureReading } from '../../../../node/src/load/judge/thresholds/measure-reading.ts';
 import { compacted, type Reading } from '../../../../node/src/load/measure/metrics/readings.ts';
 import { resultShape } from '../../../../node/src/load/result/schema/result-shape.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { compareRuns } from '../../../../node/src/load/judge/compare/compare.ts';
-import { baselineValue, limitFrom } from '../../../../node/src/load/judge/thresholds/baseline.ts';
+import { baselineValue, limitFrom } from '../../../../node/src/load/judge/baseline/values.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { resultShape } from '../../../../node/src/load/result/schema/result-shape.ts';

@@ -101,8 +101,10 @@ function rest(plan: Plan): string {
     },
   });
   const scenarios = plan.scenarios.map(withoutAmount);
-  const ignored = { durationMs: null, fileName: null, shownTarget: null, warnings: null, baselineThresholds: null };
-  return JSON.stringify({ ...withoutAmount(plan), scenarios, ...ignored }, inKeyOrder);
+  const ignored = { durationMs: null, fileName: null, shownTarget: null, warnings: null, fingerprint: null };
+  // A run keeps the baseline with which it has begun.
+  const written = { baseline: null, thresholds: (plan.thresholds ?? []).filter(({ baseline }) => !baseline) };
+  return JSON.stringify({ ...withoutAmount(plan), scenarios, ...ignored, ...written }, inKeyOrder);
 }
 
 /** The run decides when a load with `afterScenario` starts, so only its length belongs to the plan. */

@@ -1,122 +1,107 @@
-import * as z from 'zod';
-import { hashOfText } from '../../../lib/text/hash.ts';
-import type { Plan } from '../../plan/plan.ts';
-import { type BaselineThreshold, describeThreshold, type Threshold, thresholdParts } from '../../plan/thresholds.ts';
+import { formatCounted } from '../../../lib/text/format-number.ts';
+import { queryOf } from '../../plan/monitoring.ts';
+import type { Baseline, Plan } from '../../plan/plan.ts';
+import {
+  type BaselineThreshold,
+  describeThreshold,
+  isUpperLimit,
+  type Threshold,
+  thresholdId,
+  unitOf,
+} from '../../plan/thresholds.ts';
+import { type Warning, warning } from '../../plan/warning.ts';
 import type { RunReport } from '../../result/schema/report.ts';
-import { baselineValue } from './baseline.ts';
-import { splitByPlan, splitByRegion } from './each.ts';
-import type { JudgedPlan } from './sample.ts';
+import { splitByPlan, splitByRegion } from '../thresholds/each.ts';
+import type { JudgedPlan } from '../thresholds/sample.ts';
+import { typicalValue } from './margin.ts';
+import { type BaselineValue, baselineValue, limitFrom } from './values.ts';
 
-// Applying a baseline replaces thresholds in the text of a plan. Tags keep what the nodes must know of it.
-
-/** Names the run of the baseline. */
-export const baselineTag = 'tutti.baseline=';
-/** Holds the responses of the baseline (judge/responses/baseline-bins.ts). */
-export const responsesTag = 'tutti.responses=';
-/** Holds an `Origin` as JSON. */
-const originTag = 'tutti.thresholds=';
-
-const originShape = z.object({
-  /** The hashes of the thresholds before and after the baseline was applied. */
-  written: z.number(),
-  resolved: z.number(),
-  /** The variables that only margins used. The parser drops these, but keeps a variable that nothing uses. */
-  unused: z.array(z.string()),
-  /** The thresholds with `each`. The parts that got a limit are in `Plan.thresholds`, from position `first` on. */
-  split: z.array(
-    z.object({
-      first: z.int().min(0),
-      count: z.int().min(1),
-      each: z.enum(thresholdParts),
-      scenario: z.string().exactOptional(),
-      baseline: z.object({ factor: z.number(), offset: z.number() }),
-    }),
-  ),
-});
-type Origin = z.output<typeof originShape>;
-
-type TaggedPlan = JudgedPlan & Partial<Pick<Plan, 'metadata'>>;
-
-const hashOf = (thresholds: readonly (Threshold | BaselineThreshold)[] = []): number =>
-  hashOfText(JSON.stringify(thresholds.map((each) => [describeThreshold(each), each.abortOnFail])));
-
-const hashOfAll = ({ thresholds = [], baselineThresholds = [] }: Plan): number =>
-  hashOf([...thresholds, ...baselineThresholds]);
-
-const variableNames = ({ variables = [] }: Plan): readonly string[] => variables.map(({ name }) => name);
-
-/** Returns the text after the key in the last tag that has this key. */
-export const valueOfTag = ({ metadata }: TaggedPlan, key: string): string | undefined =>
-  metadata?.tags.findLast((tag) => tag.startsWith(key))?.slice(key.length);
-
-/** Returns the tag that says how `resolved` came from `written`. `limited` lists the parts that got a limit. */
-export function originTagOf(written: Plan, resolved: Plan, limited: readonly BaselineThreshold[]): string {
-  const split = (written.baselineThresholds ?? []).flatMap(({ each, scenario, baseline, position }, index) => {
-    const count = limited.filter((part) => part.position === position).length;
-    if (each === undefined || count === 0) return [];
-    const fixedBefore = position - index;
-    const first = fixedBefore + limited.findIndex((part) => part.position === position);
-    return { first, count, each, ...(scenario !== undefined && { scenario }), baseline };
-  });
-  const unused = variableNames(resolved).filter((name) => !variableNames(written).includes(name));
-  const origin: Origin = { written: hashOfAll(written), resolved: hashOf(resolved.thresholds), unused, split };
-  return originTag + JSON.stringify(origin);
+/** A threshold for one step or scenario, with a piece for each region that has a limit of its own. */
+export interface Part {
+  readonly written: BaselineThreshold;
+  readonly part: BaselineThreshold;
+  /** The figure of each piece in the baseline, or why it has none. */
+  readonly pieces: readonly { readonly threshold: BaselineThreshold; readonly found: BaselineValue | string }[];
 }
 
-/** Returns null if no baseline was applied, or if somebody has edited the thresholds or the tag since. */
-function originOf(plan: TaggedPlan): Origin | null {
-  const json = valueOfTag(plan, originTag);
-  if (json === undefined) return null;
-  try {
-    const origin = originShape.parse(JSON.parse(json));
-    return origin.resolved === hashOf(plan.thresholds) ? origin : null;
-  } catch {
-    return null;
-  }
+/** Looks up the thresholds of a plan in the runs of a baseline, of which the newest comes first. */
+export function partsIn(plan: Plan, reports: readonly RunReport[]): readonly Part[] {
+  const { regions } = reports[0]!;
+  // Over all regions, distance would hide a slowdown.
+  const isByRegion = (each: BaselineThreshold): boolean =>
+    regions.length > 1 && each.region === undefined && unitOf(each) === 'ms' && !queryOf(plan, each.metric);
+  return (plan.baselineThresholds ?? []).flatMap((written) =>
+    splitByPlan(written, plan).map((part) => ({
+      written,
+      part,
+      pieces: splitByRegion(isByRegion(part) ? { ...part, each: 'region' } : part, regions).map((threshold) => ({
+        threshold,
+        found: typicalValue(threshold, reports),
+      })),
+    })),
+  );
 }
 
-/**
- * Returns `plan` with the limits that a baseline gave `running`, if both had the same thresholds before any baseline was
- * applied. Otherwise returns `plan` as it is.
- */
-export function withBaselineOf(running: Plan, plan: Plan): Plan {
-  const origin = originOf(running);
-  if (origin?.written !== (originOf(plan)?.written ?? hashOfAll(plan))) return plan;
-  const isAdded = (tag: string): boolean => [baselineTag, responsesTag, originTag].some((key) => tag.startsWith(key));
-  const tags = [...plan.metadata.tags.filter((tag) => !isAdded(tag)), ...running.metadata.tags.filter(isAdded)];
-  const used = ({ variables = [] }: Plan): string =>
-    JSON.stringify(
-      variables.flatMap(({ name, text, isJson }) => (origin.unused.includes(name) ? [] : [name, text, isJson])),
+/** Returns the limits of the parts that have any. A region that the baseline has no figure for gets the most lenient one. */
+export const limitsOf = (parts: readonly Part[]): Baseline['limits'] =>
+  parts.flatMap(({ written, part: { scenario, step, region }, pieces }) => {
+    const limits = pieces.flatMap(({ threshold, found }) =>
+      typeof found === 'string' ? [] : [[threshold.region!, limitFrom(threshold, found.value)] as const],
     );
-  if (used(running) !== used(plan)) return plan;
-  // Applying a baseline also removes the scenarios that are turned off from the text.
-  const { turnedOff: _, ...rest } = plan;
-  const { thresholds = [], turnedOff, variables } = running;
-  return {
-    ...rest,
-    ...(turnedOff && { turnedOff }),
-    ...(variables && { variables }),
-    thresholds,
-    metadata: { ...plan.metadata, tags },
-  };
+    if (limits.length === 0) return [];
+    return {
+      id: thresholdId(written),
+      ...(scenario !== undefined && { scenario }),
+      ...(step !== undefined && { step }),
+      limit: (isUpperLimit(written) ? Math.max : Math.min)(...limits.map(([, limit]) => limit)),
+      ...(limits[0]![0] !== region && { regionLimits: limits }),
+    };
+  });
+
+/** Returns a parsed plan with its baseline, and with the thresholds that get a limit from it at their places. */
+export function withBaseline(plan: Plan, baseline: Baseline): Plan {
+  const limits = new Map(baseline.limits.map((each) => [JSON.stringify([each.id, each.scenario, each.step]), each]));
+  const byPosition: (readonly Threshold[])[] = (plan.thresholds ?? []).map((each) => [each]);
+  for (const written of plan.baselineThresholds ?? []) {
+    const parts = splitByPlan(written, plan).flatMap((part): readonly Threshold[] => {
+      const { limit, regionLimits } =
+        limits.get(JSON.stringify([thresholdId(written), part.scenario, part.step])) ?? {};
+      return limit === undefined ? [] : [{ ...part, limit, ...(regionLimits && { each: 'region', regionLimits }) }];
+    });
+    byPosition.splice(written.position, 0, parts);
+  }
+  const thresholds = byPosition.flat();
+  return { ...plan, baseline, ...(thresholds.length > 0 && { thresholds }) };
 }
 
-/** Describes the thresholds that still refer to a baseline. A run skips them. */
-export const unresolvedThresholds = ({ baselineThresholds = [] }: Plan): readonly string[] =>
-  baselineThresholds.map(describeThreshold);
+type LimitedPlan = JudgedPlan & Pick<Plan, 'baselineThresholds'>;
+
+const limitedPartsOf = ({ position }: BaselineThreshold, { thresholds = [] }: LimitedPlan): readonly Threshold[] =>
+  thresholds.filter((each) => each.position === position);
+
+/** Describes the thresholds on the baseline that have got no limit at all. A run skips them. */
+export const unresolvedThresholds = (plan: LimitedPlan): readonly string[] =>
+  (plan.baselineThresholds ?? []).filter((each) => limitedPartsOf(each, plan).length === 0).map(describeThreshold);
+
+/** Returns the warning for a plan that runs without a baseline, or nothing if it needs none. */
+export function skippedBaselines(plan: Plan): readonly Warning[] {
+  const { length } = unresolvedThresholds(plan);
+  if (length === 0) return [];
+  const text = `skipping ${formatCounted(length, 'threshold')} with a baseline, unless the run is compared with an earlier result that has measured the same metric`;
+  return [warning('baseline_missing', 'run', text, { thresholds: length })];
+}
 
 /** Describes the parts of thresholds with `each` that this run has measured and the baseline has not, such as a new step. */
-export function partsWithoutLimit(plan: TaggedPlan, report: RunReport): readonly string[] {
+export function partsWithoutLimit(plan: LimitedPlan, report: RunReport): readonly string[] {
   const scopeOf = ({ scenario, step, region }: Omit<Threshold, 'limit'>): string =>
     JSON.stringify([scenario, step, region]);
-  return (originOf(plan)?.split ?? []).flatMap(({ first, count, ...asWritten }) => {
-    const limited = (plan.thresholds ?? []).slice(first, first + count);
-    if (limited.length === 0) return [];
-    const { limit: _limit, scenario: _scenario, ...shared } = limited[0]!;
-    const whole = { ...shared, ...asWritten, position: first };
-    if (whole.each === 'step') delete whole.step;
+  const isOfRegions = ({ each }: Threshold): boolean => each === 'region';
+  return (plan.baselineThresholds ?? []).flatMap((written) => {
+    const limited = limitedPartsOf(written, plan);
+    if (written.each === undefined || limited.length === 0) return [];
+    if (written.each === 'region' && limited.some(isOfRegions)) return [];
     const judged = new Set(limited.map(scopeOf));
-    return splitByPlan(whole, plan)
+    return splitByPlan(written, plan)
       .flatMap((part) => splitByRegion(part, report.regions))
       .filter((part) => !judged.has(scopeOf(part)) && typeof baselineValue(part, report) !== 'string')
       .map(describeThreshold);

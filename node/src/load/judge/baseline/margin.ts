@@ -1,7 +1,7 @@
 import { formatCount, shortTime } from '../../../lib/text/format-number.ts';
 import { type BaselineThreshold, describeThreshold, isUpperLimit } from '../../plan/thresholds.ts';
 import type { RunReport } from '../../result/schema/report.ts';
-import { type BaselineValue, baselineValue, limitFrom } from './baseline.ts';
+import { type BaselineValue, baselineValue, limitFrom } from './values.ts';
 
 /** The percentiles that a result keeps, with the place of each on the standard normal distribution. */
 const ranks = [

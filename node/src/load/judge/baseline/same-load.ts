@@ -1,29 +1,82 @@
-import { describeLoad } from '../../../node/src/load/parsing.ts';
-import type { FlowNode, LoadCurve, Plan } from '../../../node/src/load/plan/plan.ts';
-import { schedulesOf } from '../../../node/src/load/plan/schedules.ts';
-import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
-import { digestOf } from '../plan/test-request.ts';
-import { nodesOf, wholeFlowOf } from '../../../node/src/load/plan/flow.ts';
+import { createHash } from 'node:crypto';
+import { clip } from '../../../lib/text/clip.ts';
+import { hashOfText } from '../../../lib/text/hash.ts';
+import { describeLoad } from '../../plan/describe-load.ts';
+import { nodesOf, wholeFlowOf } from '../../plan/flow.ts';
+import { queryOf } from '../../plan/monitoring.ts';
+import type { Fingerprint, FlowNode, LoadCurve, Plan } from '../../plan/plan.ts';
+import { schedulesOf } from '../../plan/schedules.ts';
+import { type BaselineThreshold, describeThreshold, unitOf } from '../../plan/thresholds.ts';
+import type { RunReport } from '../../result/schema/report.ts';
+
+// Results and stacks keep these digests, so the same plan must give the same ones in every release.
+
+const digestOf = (value: unknown): string =>
+  createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
+const hashOf = (threshold: BaselineThreshold): number => hashOfText(describeThreshold(threshold));
+
+/** Identifies the test that a plan makes. */
+export const fingerprintOf = (plan: Plan): Required<Fingerprint> => ({
+  load: loadDigest(plan),
+  mix: mixDigest(plan),
+  thresholds: (plan.baselineThresholds ?? []).map(hashOf),
+});
+
+/** Returns whether a plan has lost or changed one of these `thresholds` of a fingerprint. */
+export function lacksThreshold({ baselineThresholds = [] }: Plan, earlier: readonly number[] = []): boolean {
+  // A limit on times holds for each region anyway, so that key may come and go.
+  const spellings = baselineThresholds.flatMap(({ each, ...rest }) =>
+    unitOf(rest) === 'ms' && (each ?? 'region') === 'region'
+      ? [rest, { ...rest, each: 'region' } as const]
+      : { ...rest, ...(each && { each }) },
+  );
+  const hashes = new Set(spellings.map(hashOf));
+  return earlier.some((hash) => !hashes.has(hash));
+}
+
+/** Says why a plan cannot be compared with an earlier run, or returns null. `regions` send its load, if they are known yet. */
+export function obstacleTo(plan: Plan, report: RunReport, regions?: readonly string[]): string | null {
+  const { load, mix = mixDigest(plan) } = report.run.fingerprint ?? {};
+  return (
+    (regions ? regionChange(plan, regions, report) : null) ??
+    loadObstacle(plan, report.run, load) ??
+    (mix === mixDigest(plan) ? null : 'the weights, steps, loops, conditions or pauses have changed') ??
+    queryChange(plan, report)
+  );
+}
+
+/** A query in another unit would get a limit that is wrong by that factor. */
+function queryChange(plan: Plan, { metrics = [] }: RunReport): string | null {
+  const hasChanged = ({ metric }: BaselineThreshold): boolean => {
+    const earlier = metrics.find(({ name }) => name === metric);
+    const [before, now] = [earlier?.query, queryOf(plan, metric)?.query].map((query) => query?.replace(/\s/g, ''));
+    return earlier !== undefined && before !== now;
+  };
+  const changed = plan.baselineThresholds?.find(hasChanged);
+  return changed === undefined ? null : `the query of "${clip(changed.metric)}" has changed`;
+}
 
 /** Identifies the rates, users, stages and lengths of all loads of a plan, if its run lasts `durationMs`. */
-export function loadDigest(plan: Plan, durationMs = plan.durationMs): string {
+function loadDigest(plan: Plan, durationMs = plan.durationMs): string {
   const loads = schedulesOf({ ...plan, durationMs }).map(({ load, workers, isClosed, startMs, endMs }) => {
     const lengthMs = (load.untilMs ?? durationMs) - startMs;
     const isStretched = durationMs !== plan.durationMs && 'random' in load;
     return [isStretched ? { ...load, random: { ...load.random, lengthMs } } : load, isClosed && workers, endMs];
   });
-  return digestOf(JSON.stringify(loads)).slice(0, 16);
+  return digestOf(loads);
 }
 
 /** Identifies what makes a load lighter at the same rate or users: weights, the number of steps, pauses, loops and conditions. */
-export function mixDigest({ scenarios }: Plan): string {
+function mixDigest({ scenarios }: Plan): string {
   const stepsIn = (flow: readonly FlowNode[]): readonly number[] =>
     nodesOf(flow).flatMap((node) => ('step' in node ? node.step : []));
   const shapeOf = (node: FlowNode): readonly object[] => {
     if (node.type === 'pause') return [node];
     if (node.type === 'if') return [{ ...node, steps: stepsIn(node.steps), else: stepsIn(node.else) }];
     const isLoop = node.type === 'repeat' || node.type === 'forEach';
-    return isLoop || node.type === 'parallel' ? [{ ...node, group: null, steps: stepsIn(node.steps) }] : [];
+    return isLoop || node.type === 'parallel'
+      ? [{ ...node, hasOwnMax: undefined, group: null, steps: stepsIn(node.steps) }]
+      : [];
   };
   const mix = scenarios.map((scenario) => [
     scenario.weight,
@@ -31,22 +84,21 @@ export function mixDigest({ scenarios }: Plan): string {
     scenario.steps.map(({ thinkTime }) => thinkTime),
     nodesOf(wholeFlowOf(scenario)).flatMap(shapeOf),
   ]);
-  return digestOf(JSON.stringify(mix)).slice(0, 16);
+  return digestOf(mix);
 }
 
 /**
  * Says which region has left or joined the load since an earlier run, or returns null. The mix of distances sets the
- * percentiles, so a slower service could pass after either. `nodesThen` has the stack's regions at that time, if they are known.
+ * percentiles, so a slower service could pass after either.
  */
-export function regionChange(
+function regionChange(
   plan: Plan,
   regions: readonly string[],
   report: Pick<RunReport, 'nodes' | 'regions'>,
-  nodesThen: Readonly<Record<string, number>> = {},
 ): string | null {
   const removed = report.regions.find(({ region }) => !regions.includes(region));
   if (removed !== undefined) return `the load no longer comes from ${removed.region}`;
-  const wasThere = (name: string): boolean => name in nodesThen || report.nodes.some(({ region }) => region === name);
+  const wasThere = (name: string): boolean => report.nodes.some(({ region }) => region === name);
   const sendsLoad = (name: string): boolean =>
     schedulesOf(plan).some(({ load }) => load.regions?.some((region) => region.name === name) ?? true);
   const added = regions.filter((name) => sendsLoad(name) && !wasThere(name));
@@ -60,7 +112,7 @@ const maxDilution = 1.1;
  * Says why a plan cannot be compared with an earlier run, or returns null if at most their durations differ. `digest` is
  * the `loadDigest` of that run, if it is known.
  */
-export function loadObstacle(
+function loadObstacle(
   plan: Plan,
   run: Pick<RunReport['run'], 'load' | 'plannedDurationMs'>,
   digest?: string,

@@ -1,5 +1,4 @@
 import { sumBy } from '../../../lib/sum.ts';
-import type { Plan } from '../../plan/plan.ts';
 import { acceptsStatus, type ExpectedStatus } from '../../plan/steps.ts';
 import {
   type BaselineThreshold,
@@ -21,15 +20,13 @@ import type {
   StepReport,
 } from '../../result/schema/report.ts';
 import { statusCode } from '../../measure/statuses.ts';
-import { formatCounted } from '../../../lib/text/format-number.ts';
 import { attemptsOf } from '../../figures/times.ts';
-import { covers } from './each.ts';
+import { covers } from '../thresholds/each.ts';
 import { baselineRatesProblem } from '../../result/compat/notes.ts';
 import { choosesStep, type StepClass } from '../../plan/step-classes.ts';
 import { isRecordedUnmeasured } from '../../figures/undiluted.ts';
-import { worstOf } from './measure-reading.ts';
+import { worstOf } from '../thresholds/measure-reading.ts';
 import { choosesScenario } from '../../plan/metrics.ts';
-import { type Warning, warning } from '../../plan/warning.ts';
 
 /** The value that a threshold would have measured in an earlier run, in the unit of its limit. */
 export interface BaselineValue {
@@ -37,20 +34,6 @@ export interface BaselineValue {
   readonly isLowerBound: boolean;
   /** For a time, how many were measured. */
   readonly count?: number;
-}
-
-/** Returns the warning for a plan that runs without a baseline, or nothing if it needs none. */
-export function skippedBaselines({ baselineThresholds = [] }: Pick<Plan, 'baselineThresholds'>): readonly Warning[] {
-  if (baselineThresholds.length === 0) return [];
-  const skipped = formatCounted(baselineThresholds.length, 'threshold');
-  return [
-    warning(
-      'baseline_missing',
-      'run',
-      `skipping ${skipped} with a baseline, unless the run is compared with an earlier result that has measured the same metric`,
-      { thresholds: baselineThresholds.length },
-    ),
-  ];
 }
 
 /** Computes a limit from its baseline value. Rounds in favour of the run, because plans have whole milliseconds. */

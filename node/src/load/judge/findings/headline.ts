@@ -129,6 +129,7 @@ export function failureNotes(report: RunReport): readonly Note[] {
     ...noteOf('failure', onlyRepeatsTotal ? null : thresholdFailure(report), 'thresholds'),
     ...totalFailureNote(report),
     ...noteOf('failure', failsByDoubt(report) ? doubtText(report) : null, 'doubt'),
+    ...noteOf('failure', report.baseline?.failure, 'baseline'),
     ...noteOf('failure', teardownFailure(report), 'teardown'),
     ...stops.flatMap(({ text }, at) => noteOf('failure', `the run was stopped because of ${text}`, `stop ${at}`)),
   ];

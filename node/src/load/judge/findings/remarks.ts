@@ -58,6 +58,7 @@ function unfinishedStops({ run, scenarios }: RunReport): readonly Note[] {
 export const sideRemarks = (report: RunReport): readonly Note[] =>
   remarks(
     report.run.baseline === undefined ? null : `compared with the baseline ${report.run.baseline}`,
+    ...(report.baseline?.notes ?? []),
     ...unmeasuredFailures(report),
     neverRanText(report),
     ...overrunTexts(report),

@@ -1,6 +1,5 @@
 /** Finds the steps that may have got the wrong page. */
 
-export { baselineBinsOf, responsesTagOf } from './baseline-bins.ts';
 export { byAddress, readBins } from './bins.ts';
 export { changesOf, type ObservedStep } from './changes.ts';
 export { doubtText } from './names.ts';

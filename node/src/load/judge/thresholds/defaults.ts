@@ -2,7 +2,7 @@ import { sumBy } from '../../../lib/sum.ts';
 import type { Failures } from '../../figures/undiluted.ts';
 import { extraCount } from '../../measure/extras.ts';
 import { stepClasses } from '../../plan/step-classes.ts';
-import { describeThreshold, type Threshold } from '../../plan/thresholds.ts';
+import { describeThreshold, thresholdId, type Threshold } from '../../plan/thresholds.ts';
 import type { ThresholdReport } from '../../result/schema/report.ts';
 import { breaksClass, breaksStep, defaultFailedShare, neverSucceeds, stepFactor } from '../failure-rule.ts';
 import { appliesIn, hasWindow, type JudgedStep, judgedStepsOf } from './allowances.ts';
@@ -96,7 +96,7 @@ function deadStepReport(
     ['requests', 'failedRequests'].includes(each.metric);
   if (!neverSucceeds(all) || plan.thresholds?.some(namesIt)) return null;
   const condition = { metric: 'requests', statistic: 'count', operator: '>', outcome: 'succeeded', ...scope } as const;
-  return { text: textOf({ ...condition, limit: 0 }), unit: 'count', limit: 0, actual: 0, passed: false, condition };
+  return { ...namesOf({ ...condition, limit: 0 }), unit: 'count', limit: 0, actual: 0, passed: false, condition };
 }
 
 function shareReport(
@@ -108,10 +108,11 @@ function shareReport(
 ): ThresholdReport {
   const condition = { metric: 'failedRequests', statistic: 'share', operator: '<=', ...scope } as const;
   const [actual, passed] = attempts === 0 ? [null, null] : [failed / attempts, !isBroken];
-  return { text: textOf({ ...condition, limit }, isPart), unit: 'share', limit, actual, passed, condition };
+  return { ...namesOf({ ...condition, limit }, isPart), unit: 'share', limit, actual, passed, condition };
 }
 
-function textOf(threshold: Threshold, isPart = false): string {
+function namesOf(threshold: Threshold, isPart = false): Pick<ThresholdReport, 'id' | 'kind' | 'text'> {
   const [text, mark] = [describeThreshold(threshold), isPart ? 'default where the plan sets no limit' : 'default'];
-  return text.endsWith(')') ? `${text.slice(0, -1)}, ${mark})` : `${text} (${mark})`;
+  const marked = text.endsWith(')') ? `${text.slice(0, -1)}, ${mark})` : `${text} (${mark})`;
+  return { id: thresholdId(threshold), kind: 'default', text: marked };
 }

@@ -6,7 +6,7 @@ import { choosesStep, metricsOfClasses, mixedClasses, type Selection } from '../
 // A threshold with `each` stands for several ordinary thresholds. The plan names its steps and scenarios, but the
 // regions are known only once they have reported.
 
-type Scope = Pick<Threshold, 'each' | 'scenario' | 'step' | 'region' | 'metric' | 'type' | 'only'>;
+type Scope = Pick<Threshold, 'each' | 'scenario' | 'step' | 'region' | 'metric' | 'type' | 'only' | 'regionLimits'>;
 
 /** Returns whether a threshold applies to this scenario, or to any of its steps or groups. */
 export function covers(threshold: Scope, scenario: JudgedPlan['scenarios'][number]): boolean {
@@ -39,10 +39,12 @@ export function splitByRegion<Of extends Scope>(
   threshold: Of,
   regions: readonly { readonly region: string }[],
 ): readonly Of[] {
-  const { each, ...rest } = threshold;
-  return each === 'region' && regions.length > 0
-    ? regions.map(({ region }) => ({ ...rest, region }) as Of)
-    : [threshold];
+  const { each, regionLimits, ...rest } = threshold;
+  if (each !== 'region' || regions.length === 0) return [threshold];
+  const limits = new Map(regionLimits);
+  return regions.map(
+    ({ region }) => ({ ...rest, region, ...(limits.has(region) && { limit: limits.get(region) }) }) as Of,
+  );
 }
 
 /** Lists the values of `only` with which a threshold might fail, although it passes as it is written. */

@@ -9,6 +9,7 @@ import {
   timeMetrics,
   type Threshold,
 } from '../thresholds.ts';
+import { baselineShape, fingerprintShape } from './baseline-shape.ts';
 import { load } from './load-shape.ts';
 import { auth, scenario, strategy } from './scenario-shape.ts';
 import { expectedStatus, nameValues, textOrNone } from './step-shape.ts';
@@ -22,6 +23,8 @@ import { expectedStatus, nameValues, textOrNone } from './step-shape.ts';
 type DeepReadonly<Value> = { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> };
 export type StoredPlan = DeepReadonly<z.output<typeof planShape>>;
 export type StoredStep = StoredPlan['scenarios'][number]['steps'][number];
+
+const margin = z.strictObject({ factor: z.number(), offset: z.number() });
 
 const threshold = z.strictObject({
   metric: z.union([z.enum([...timeMetrics, ...countMetrics]), z.enum(phaseMetrics), z.enum(streamMetrics), z.string()]),
@@ -50,6 +53,12 @@ const threshold = z.strictObject({
   fromMs: z.number().exactOptional(),
   toMs: z.number().exactOptional(),
   abortOnFail: z.literal(true).exactOptional(),
+  position: z.number().exactOptional(),
+  baseline: margin.exactOptional(),
+  regionLimits: z
+    .array(z.tuple([z.string(), z.number()]).readonly())
+    .readonly()
+    .exactOptional(),
 }) satisfies z.ZodType<Threshold>;
 
 /** Test data, as the leader read them from a file or from the plan. */
@@ -152,7 +161,15 @@ export const planShape = z.strictObject({
   tables: z.array(table).exactOptional(),
   files: z.array(bodyFile).exactOptional(),
   largeFiles: z.array(largeFile).exactOptional(),
+  /** Those with a fixed limit, and those that have got one from the `baseline`. */
   thresholds: z.array(threshold).exactOptional(),
+  /** The thresholds that refer to an earlier run, as they are written. A run skips those that have got no limit. */
+  baselineThresholds: z
+    .array(threshold.omit({ limit: true }).extend({ position: z.number(), baseline: margin }))
+    .exactOptional(),
+  baseline: baselineShape.exactOptional(),
+  /** Only the plan of a run has it. */
+  fingerprint: fingerprintShape.exactOptional(),
   auth: auth.exactOptional(),
   /** Every iteration starts with these. `isJson` marks any value that is not text. */
   variables: z.array(z.strictObject({ name: z.string(), text: z.string(), isJson: z.boolean() })).exactOptional(),

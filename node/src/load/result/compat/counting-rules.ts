@@ -31,6 +31,8 @@ const addedIn = {
   recordsSent: 5,
   /** Failures, wrong pages and all kinds of missing load fail a run without any threshold. */
   failsByDefault: 6,
+  /** Thresholds have an id and a kind, and the result says how the run relates to its baseline. */
+  judgesBaseline: 6,
   /** Today's generators send what the plan meant to the release that began the run. */
   canBeSent: 6,
 };

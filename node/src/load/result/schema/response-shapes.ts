@@ -55,6 +55,8 @@ export const responseChange = object({
   ...each(optional(text), 'address', 'usualAddress'),
   /** Present if the usual figures are those of the baseline. */
   isAgainstBaseline: optional(z.literal(true)),
+  /** Present if somebody has accepted this run, or such responses in an earlier one. They then do not fail the run. */
+  isAccepted: optional(z.literal(true)),
   /** An assertion that fails such responses, in YAML. */
   assertion: text,
   /** The assertion for the case that such responses are the right ones. Omitted if `assertion` is the only one. */

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { comparisonShape, fingerprintShape } from '../../plan/stored.ts';
 import { region, requestFigures, scenario, subtotals } from './request-shapes.ts';
 import { amount, bins, each, list, object, openEnum, optional, runMs, span, text, type TypeOf } from './values.ts';
 import { metric } from './metric-shapes.ts';
@@ -53,6 +54,8 @@ const run = object({
   traceUrl: optional(text),
   /** The id, label, start and target of the run from which `--baseline` took the limits of thresholds. */
   baseline: optional(text),
+  /** Tells later runs whether they can be compared with this one. Omitted up to 0.9.0. */
+  fingerprint: optional(fingerprintShape),
   /**
    * The version of the counting rules. A later release may add versions.
    *
@@ -129,6 +132,15 @@ export const resultShape = object({
   defaultThresholds: optional(list(threshold)),
   /** The thresholds that refer to a baseline and got no limit. They are not in `thresholds`. Omitted if there are none. */
   skippedThresholds: optional(list(object({ text }))),
+  /** How the run relates to its baseline. Omitted if it was not told to compare, and up to 0.9.0. */
+  baseline: optional(
+    comparisonShape.extend({
+      /** Why the run has not passed, whatever its thresholds say. */
+      failure: optional(text),
+      /** What the comparison is worth, and whether the run joins the baseline. Omitted if there is nothing to say. */
+      notes: optional(list(text)),
+    }),
+  ),
   /** Present only after a run whose load grew. */
   held: optional(held),
   /** Only after the run. The slowdown that cost the most time comes first. Omitted if there are none. */

@@ -70,6 +70,10 @@ const condition = object({
 export type ThresholdCondition = TypeOf<typeof condition>;
 
 export const threshold = object({
+  /** The same in every run of the plan, also if a baseline changes the limit. Omitted up to 0.9.0. */
+  id: optional(text),
+  /** Where the limit comes from. Omitted up to 0.9.0. */
+  kind: optional(openEnum<'fixed' | 'baseline' | 'default'>()),
   /** The parts of `text`. */
   condition: optional(condition),
   /** The condition in the words of the plan, as in `responseTime p95 < 500ms (step Log in)`. */

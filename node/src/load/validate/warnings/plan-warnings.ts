@@ -1,4 +1,4 @@
-import { skippedBaselines } from '../../judge/thresholds/index.ts';
+import { skippedBaselines } from '../../judge/baseline/index.ts';
 import { planLimits } from '../../plan/limits.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import { schedulesOf } from '../../plan/schedules.ts';

@@ -6,7 +6,7 @@ import { compareRuns } from '../../../../../node/src/load/judge/compare/compare.
 import { exitCodeOf } from '../../../../../node/src/load/judge/exit-code.ts';
 import { mapSteps } from '../../../../../node/src/load/aggregate/report-input.ts';
 import { courseTexts, headlineOf } from '../../../../../node/src/load/judge/findings/headline.ts';
-import { withBaselineOf } from '../../../../../node/src/load/judge/thresholds/applied-baseline.ts';
+import { withBaselineOf } from '../../../../../node/src/load/judge/baseline/limits.ts';
 import type { RunReport } from '../../../../../node/src/load/result/schema/report.ts';
 import { headlineOfComparison } from '../../../../../node/src/report/compare/words.ts';
 import { planOf } from '../../plan/a-plan.ts';

@@ -13,7 +13,11 @@ export class ThresholdWatch {
 
   /** `runMs` converts an instant on the monotonic clock to run time. */
   constructor(thresholds: readonly Threshold[], runMs: (atMs: number) => number) {
-    this.#limitsUs = [...new Set(thresholds.flatMap((each) => overdueLimitUs(each) ?? []))];
+    const parts = thresholds.flatMap((each) => [
+      each,
+      ...(each.regionLimits ?? []).map(([, limit]) => ({ ...each, limit })),
+    ]);
+    this.#limitsUs = [...new Set(parts.flatMap((each) => overdueLimitUs(each) ?? []))];
     this.#windows = thresholds.flatMap(({ fromMs = 0, toMs }) => (toMs === undefined ? [] : [{ fromMs, toMs }]));
     this.#edgesMs = [0, ...this.#windows.flatMap(({ fromMs, toMs }) => [fromMs, toMs])].sort((a, b) => a - b);
     this.#runMs = runMs;

@@ -1,0 +1,84 @@
+import { TuttiError } from '../../lib/errors.ts';
+import { visibleText } from '../../lib/escape/terminal.ts';
+import { type Progress, withLevel } from '../../lib/progress.ts';
+import { shownTargetOf } from '../../load/aggregate/tally.ts';
+import { baselineAmong, type Kept, obstacleTo, prepareBaseline, whyUnfit } from '../../load/baselines.ts';
+import type { Baseline, Plan } from '../../load/plan/plan.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import type { ConnectionOptions } from '../cluster/connect.ts';
+import { printNote } from '../output.ts';
+import { openResult } from './open-result.ts';
+import { type ResultSet, resultSetNamed } from './result-sets.ts';
+
+/** What only the command knows of the run that it is going to start. */
+export interface BaselineUse {
+  /** Which history keeps the results of the command. Null if none does. */
+  readonly history: 'machine' | 'cluster' | null;
+  /** Says how to reach a cluster whose run may be named by its id. */
+  readonly connection?: ConnectionOptions;
+  /** The regions that will send the load, if they are known. */
+  readonly regions?: readonly string[];
+  /** Whether the command varies the load on purpose. */
+  readonly takesOnlyLimits?: true;
+}
+
+const say: Progress = (text, level) => printNote(visibleText(withLevel(text, level)));
+
+const refusal = (message: string): TuttiError =>
+  new TuttiError('SETTINGS_INVALID', visibleText(`--baseline: ${message}`));
+
+const cannotCompare = (obstacle: string): TuttiError =>
+  refusal(
+    `this run cannot be compared, because ${obstacle}; no load was sent. If you have changed that on purpose, add --accept once`,
+  );
+
+/** Returns the baseline that `--baseline` names. Rejects with RESULT_UNREADABLE, or with SETTINGS_INVALID if it is of no use. */
+export async function chooseBaseline(
+  plan: Plan,
+  name: string,
+  isAccepted: boolean,
+  use: BaselineUse,
+): Promise<Baseline> {
+  const set = await resultSetNamed(name, plan, use);
+  if (isAccepted) return { kind: 'accepted', limits: [] };
+  const runs = set === null ? [await namedRun(name, use)] : await runsIn(set, plan, use);
+  const baseline = prepareBaseline(plan, runs, say, use);
+  if (baseline.obstacle !== undefined) throw cannotCompare(baseline.obstacle);
+  if (runs?.length === 0) say(`${set!.title} has no pass of this plan yet, so this run is not compared`, 'warning');
+  return baseline;
+}
+
+async function namedRun(name: string, { connection }: BaselineUse): Promise<Kept> {
+  const report = await openResult(name, connection);
+  const problem = whyUnfit(report);
+  if (problem !== null)
+    throw refusal(`${problem}; name a run that has passed, or a folder of results. No load was sent`);
+  return { report, isAccepted: report.baseline?.kind === 'accepted' };
+}
+
+async function runsIn(set: ResultSet, plan: Plan, use: BaselineUse): Promise<readonly Kept[] | null> {
+  const isComparable = (report: RunReport): boolean =>
+    use.takesOnlyLimits === true || obstacleTo(plan, report, use.regions) === null;
+  let hasOtherPlans = false;
+  async function* ofPlan(target?: string): AsyncGenerator<RunReport> {
+    for await (const report of set.newestFirst()) {
+      if (!isOfPlan(report, plan)) hasOtherPlans = true;
+      else if ((target ?? report.run.target) === report.run.target) yield report;
+    }
+  }
+  // One history has the runs against staging and against a laptop. A folder is one series, whose target may have any address.
+  const ofTarget = set.isHistory ? await baselineAmong(ofPlan(shownTargetOf(plan)), isComparable) : null;
+  const runs = ofTarget?.length ? ofTarget : await baselineAmong(ofPlan(), isComparable);
+  for (const problem of set.problems) say(problem, 'warning');
+  if (runs?.length !== 0 || set.isHistory || plan.baselineThresholds === undefined) return runs;
+  // Neither a damaged baseline nor a renamed plan may look like a first run.
+  if (set.problems.size > 0)
+    throw cannotCompare(`${set.title} has no pass of this plan among the results that can be read`);
+  if (hasOtherPlans)
+    throw cannotCompare(`${set.title} has results of another plan or profile, and no pass of this one`);
+  return runs;
+}
+
+/** An unnamed plan goes by its file, so that a renamed step does not make it a new plan. */
+const isOfPlan = ({ run }: RunReport, { metadata, fileName, profile }: Plan): boolean =>
+  run.planName === metadata.name && run.profile === profile && (metadata.name !== null || run.planFile === fileName);
