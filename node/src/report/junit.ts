@@ -94,10 +94,11 @@ function verdictCase(report: RunReport): TestCase {
   if (report.verdict.kind === 'running') return { ...common, outcome: 'skipped', message: 'the run is in progress' };
   // The thresholds are ignored here, because each has its own test case.
   const isGood = exitCodeOf({ ...report, thresholds: [], defaultThresholds: [] }) === exitCodes.ok;
+  const cause = totalFailure(report) ?? teardownFailure(report) ?? report.baseline?.failure;
   return {
     ...common,
     outcome: isGood ? 'passed' : 'failure',
-    message: totalFailure(report) ?? teardownFailure(report) ?? (isGood ? null : doubtText(report)) ?? sentence,
+    message: cause ?? (isGood ? null : doubtText(report)) ?? sentence,
   };
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { applyBaseline } from '../../../node/src/load/edit/apply-baseline.ts';
+import { withLimitsOf } from '../load/judge/baseline/a-baseline.ts';
 import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
 import { thresholdSentence } from '../../../node/src/load/figures/thresholds.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
@@ -48,8 +48,8 @@ it('draws a limit across its window, and only in charts of what it judges', () =
 it('names the baseline in every format', async () => {
   const text = `${minimal}thresholds: [{ metric: responseTime, expect: p95 < baseline }]\n`;
   const baseline = { ...windowed, run: { ...windowed.run, id: 'nightly-7' } };
-  const sent = await applyBaseline({ text, displayName: 'plan', plan: planOf(text) }, baseline, () => undefined);
-  const tally = { ...windowed.run, plan: planOf(sent.text), tables: [], hooks: {}, startedAtUnixMs: 0 };
+  const { plan } = await withLimitsOf(baseline, text);
+  const tally = { ...windowed.run, plan, tables: [], hooks: {}, startedAtUnixMs: 0 };
   const { run } = reportInputOf(tally as unknown as RunTally, 0, { loads: [{ planned: 0 }] } as never);
   const report = { ...windowed, run: { ...windowed.run, baseline: run.baseline! } };
   for (const output of [summaryOf(report), ...derivedFormats.map((format) => renderAs(format, report))])

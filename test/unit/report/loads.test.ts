@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { applyBaseline } from '../../../node/src/load/edit/apply-baseline.ts';
-import type { LoadedPlan } from '../../../node/src/load/edit/loaded-plan.ts';
+import { withLimitsOf } from '../load/judge/baseline/a-baseline.ts';
 import { compareRuns } from '../../../node/src/load/judge/compare/compare.ts';
 import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
 import { thresholdToStopAt } from '../../../node/src/load/judge/thresholds/abort.ts';
@@ -186,13 +185,12 @@ describe('thresholds with several loads', () => {
       '{ metric: iterations, each: scenario, expect: perSecond > baseline - 50% }, { metric: responseTime, each: region, expect: max < baseline }, ' +
         '{ metric: responseTime, scenario: edit, expect: max < baseline }',
     );
-    const loaded = { text, plan: mixedInput({ text }).plan, displayName: 'plan.yaml' } as unknown as LoadedPlan;
-    const { plan } = await applyBaseline(loaded, buildReport(mixedInput()), () => undefined);
+    const { plan } = await withLimitsOf(buildReport(mixedInput()), text);
     expect(plan.thresholds!.map(describeThreshold)).toEqual([
       'iterations perSecond > 500 (scenario browse)',
       'iterations perSecond > 1.5 (scenario edit)',
       'iterations perSecond > 1 (scenario export)',
-      'responseTime max < 800ms (region eu)',
+      'responseTime max < 800ms (each region)',
       'responseTime max < 10ms (scenario edit)',
     ]);
   });

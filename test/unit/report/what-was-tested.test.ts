@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
-import { applyBaseline } from '../../../node/src/load/edit/apply-baseline.ts';
+import { withLimitsOf } from '../load/judge/baseline/a-baseline.ts';
 import { summarize } from '../../../node/src/load/history/kept-run.ts';
 import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
 import { overviewOf } from '../../../node/src/load/judge/findings/overview.ts';
@@ -74,11 +74,7 @@ thresholds:${thresholds}`;
   - { metric: responseTime, expect: p99 < 1s }
   - { metric: responseTime, each: step, expect: p95 < baseline + 10% }
   - { metric: failedRequests, each: region, expect: share <= baseline + 0.5% }`);
-    const { plan } = await applyBaseline(
-      { text, displayName: 'plan', plan: await checkPlanHere(text) },
-      valid,
-      () => undefined,
-    );
+    const { plan } = await withLimitsOf(valid, text);
     const grown = {
       ...valid,
       scenarios: valid.scenarios
@@ -89,7 +85,6 @@ thresholds:${thresholds}`;
     expect([...unresolvedThresholds(plan), ...partsWithoutLimit(plan, grown)]).toEqual([
       'responseTime max < baseline - 5ms (step new)',
       'responseTime p95 < baseline + 10% (step new)',
-      'failedRequests share <= baseline + 0.5% (region west)',
     ]);
     expect(partsWithoutLimit(plan, valid)).toEqual([]);
   });

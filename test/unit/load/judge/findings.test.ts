@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { applyBaseline } from '../../../../node/src/load/edit/apply-baseline.ts';
+import { withLimitsOf } from './baseline/a-baseline.ts';
 import { inFlightLimit } from '../../../../node/src/load/generator/in-flight.ts';
 import { readResult } from '../../../../node/src/load/history/read-result.ts';
 import { compareRuns } from '../../../../node/src/load/judge/compare/compare.ts';
@@ -85,7 +85,7 @@ scenarios:
 
   it('fails a threshold on its baseline', async () => {
     const text = `${textOf()}thresholds: [{ metric: responseTime, expect: p95 < baseline + 10% }]`;
-    const { plan } = await applyBaseline({ text, displayName: 'plan', plan: planOf(text) }, quick, () => undefined);
+    const { plan } = await withLimitsOf(quick, text);
     expect([4, 5_600, 1e9].map((ms) => exitCodeOf(runAgainst(taking(ms), plan).report()))).toEqual([0, 99, 99]);
   });
 });

@@ -1,4 +1,5 @@
 import { parse } from 'yaml';
+import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
 import type { RunReport } from '../../../../../node/src/load/result/schema/report.ts';
 import { runAgainst } from '../../generator/simulated-site.ts';
 import { planOf } from '../../plan/a-plan.ts';
@@ -62,7 +63,11 @@ export const planText = (steps: readonly object[], keys: object = {}): string =>
   });
 
 /** Runs a plan with the real engine and client. `wrong` is the site's own count of its wrong responses. */
-export function runText(answers: Answers, text: string, roundTripMs = 0.1): { report: RunReport; wrong: number } {
+export function runText(
+  answers: Answers,
+  text: string | Plan,
+  roundTripMs = 0.1,
+): { report: RunReport; wrong: number } {
   let [number, wrong, ms] = [0, 0, 0];
   const answer = (atMs: number, request: string) => {
     const [method = '', path = ''] = request.split(' ');
@@ -71,7 +76,10 @@ export function runText(answers: Answers, text: string, roundTripMs = 0.1): { re
     ms = given.ms ?? 10;
     return { status: given.status ?? 200, headers: given.headers ?? [], body: 'x'.repeat(given.bytes ?? 0) };
   };
-  const report = runAgainst({ answer, responseMs: () => roundTripMs + ms, roundTripMs }, planOf(text)).report();
+  const report = runAgainst(
+    { answer, responseMs: () => roundTripMs + ms, roundTripMs },
+    typeof text === 'string' ? planOf(text) : text,
+  ).report();
   return { report, wrong };
 }
 

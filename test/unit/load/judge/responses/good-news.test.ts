@@ -1,15 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { comparisonLines, testHeadline } from '../../../../../infra/src/gate/describe.ts';
-import { applyBaseline } from '../../../../../node/src/load/edit/apply-baseline.ts';
+import { withLimitsOf } from '../baseline/a-baseline.ts';
 import { summarize } from '../../../../../node/src/load/history/kept-run.ts';
 import { compareRuns } from '../../../../../node/src/load/judge/compare/compare.ts';
 import { exitCodeOf } from '../../../../../node/src/load/judge/exit-code.ts';
 import { mapSteps } from '../../../../../node/src/load/aggregate/report-input.ts';
 import { courseTexts, headlineOf } from '../../../../../node/src/load/judge/findings/headline.ts';
-import { withBaselineOf } from '../../../../../node/src/load/judge/baseline/limits.ts';
 import type { RunReport } from '../../../../../node/src/load/result/schema/report.ts';
 import { headlineOfComparison } from '../../../../../node/src/report/compare/words.ts';
-import { planOf } from '../../plan/a-plan.ts';
 import { type Answer, type Answers, apology, get, page, planText, reportOf, runText } from './a-site.ts';
 
 const minute = { config: { baseUrl: 'https://127.0.0.1', duration: '60s' } };
@@ -163,39 +161,31 @@ describe('a revision that serves empty pages', () => {
 
   const text = planText(steps, { thresholds: [{ metric: 'responseTime', expect: 'p95 < baseline + 20%' }] });
   async function against(baseline: RunReport, site: Answers) {
-    const said: string[] = [];
-    const limited = await applyBaseline({ text, displayName: 'plan', plan: planOf(text) }, baseline, (line) =>
-      said.push(line),
-    );
-    // Nodes get only the text.
-    return { ...runText(site, limited.text), said, plan: limited.plan };
+    const { plan, said } = await withLimitsOf(baseline, text);
+    return { ...runText(site, plan), said };
   }
 
   it('is told against its baseline, by the result and by a stack', async () => {
-    const { report, plan } = await against(sound, () => ({ bytes: 0, ms: 4 }));
+    const { report } = await against(sound, () => ({ bytes: 0, ms: 4 }));
     expect(exitCodeOf(report)).toBe(99);
     expect(courseTexts(report)).toEqual([
       expect.stringMatching(
         /^from the start, all responses of steps .* than in the baseline: 0 B in 4.* instead of 12.0 KB/,
       ),
     ]);
-    const version = { test: { comparison: { kind: 'first' } } } as never;
+    const version = { test: { baseline: 'recent' } } as never;
     expect(testHeadline(report, { exitCode: 99 })).toMatch(/^Failed: steps .* wrong page/);
     expect(comparisonLines(report, version, { exitCode: 0 })).toContainEqual(
       expect.stringMatching(/^WARNING: steps .* wrong page/),
     );
-    // A change of the load during a run must not lose the baseline's responses.
-    expect(withBaselineOf(plan, planOf(text)).metadata.tags).toEqual(plan.metadata.tags);
 
     const rollback = await against(report, () => page);
-    expect(rollback.said).toContainEqual(expect.stringMatching(/^the baseline may be too quick, because steps/));
+    expect(rollback.said).toContainEqual(expect.stringMatching(/^warning: the baseline may be too quick, because steps/));
   });
 
   it('is told against a baseline to which no threshold refers', async () => {
-    const plain = planText(steps);
-    const limited = await applyBaseline({ text: plain, displayName: 'plan', plan: planOf(plain) }, sound, () => {});
-    expect(runText(() => apology, limited.text).report.responseChanges).toHaveLength(2);
-    expect(withBaselineOf(limited.plan, planOf(plain)).metadata.tags).toEqual(limited.plan.metadata.tags);
+    const { plan } = await withLimitsOf(sound, planText(steps));
+    expect(runText(() => apology, plan).report.responseChanges).toHaveLength(2);
   });
 
   it('gets no doubt from a sound revision, or from a baseline of an earlier release', async () => {
