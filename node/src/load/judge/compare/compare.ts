@@ -125,7 +125,7 @@ function outcomeOf(
 function whyNotJudged(runs: Both<RunReport>): string {
   return (
     missingBatchesNote(runs, runNames) ??
-    'a judgement needs runs of at least 5 seconds, with at least 20 requests of a step'
+    'a judgement needs runs of at least 3 seconds, with at least 20 requests of a step'
   );
 }
 

@@ -5,7 +5,9 @@ import { type Both, type Change, type ComparedFigure, plainFactor } from './comp
 import { type BatchPair, chanceOfSeparation, criticalT, logQuantile, standardError } from './statistics.ts';
 
 /** The noise cannot be estimated from fewer pairs of non-empty batches than this. */
-export const minPairs = 5;
+export const minPairs = 3;
+/** Fewer batches or requests than this may all be slow, or all fail, by chance. */
+const minInRow = 5;
 /** A percentile is judged only if at least this many requests of each run lie above it. */
 export const minBeyond = 10;
 /** Widens the standard error, because neighbouring batches share some drift and so are not independent. */
@@ -68,7 +70,7 @@ function estimateTime(runs: Both<Measured>, name: keyof typeof quantiles): Estim
   if (gap === null && (!hasEnough || pairs.length < minPairs)) return { unjudged, judge: null };
   const judge = (risk: number): Change => {
     // A wide gap is no chance, even if the step is rare, or a very slow target has left most of its batches empty.
-    const isWide = gap !== null && gap.factor >= plainFactor && (hasEnough || gap.slowBatches >= minPairs);
+    const isWide = gap !== null && gap.factor >= plainFactor && (hasEnough || gap.slowBatches >= minInRow);
     const isGapClear = gap !== null && (isWide || gap.chance <= gapShareOfRisk * risk);
     const noise = byNoise(risk);
     const interval = isGapClear && (noise === null || judgementOf(noise) === 'unclear') ? gap.interval : noise;
@@ -105,7 +107,7 @@ function gapBetween(runs: Both<Measured>, q: number, ratio: number): Gap | null 
     batches.filter(hasTimes).map((batch) => Math.exp(logQuantile([batch], q)));
   const [before, after] = [quantilesOf(runs.before), quantilesOf(runs.after)];
   const [fast, slow] = ratio > 1 ? [before, after] : [after, before];
-  if (fast.length < minPairs || slow.length === 0) return null;
+  if (fast.length < minInRow || slow.length === 0) return null;
   const factor = Math.min(...slow) / Math.max(...fast);
   if (factor <= 1 + minHalfWidth(runs)) return null;
   // The batches round their times, so the exact ratio may lie just outside their range.
@@ -121,11 +123,11 @@ function gapBetween(runs: Both<Measured>, q: number, ratio: number): Gap | null 
 
 /**
  * Returns the minimum half-width of a confidence interval, because drift that is slower than a run does not show in its
- * batches. It is 10 % for runs of up to a minute, and falls to 5 % at four minutes.
+ * batches. It is 25 % for runs of a few seconds, and falls to 10 % at one minute and 5 % at four.
  */
 export function minHalfWidth({ before, after }: Both<Pick<Measured, 'durationMs'>>): number {
   const minutes = Math.min(before.durationMs, after.durationMs) / 60_000;
-  return 0.1 / Math.sqrt(Math.min(4, Math.max(1, minutes)));
+  return Math.min(0.25, 0.1 / Math.sqrt(Math.min(4, minutes)));
 }
 
 function estimateFailures(runs: Both<Measured>): Estimate {
@@ -134,8 +136,8 @@ function estimateFailures(runs: Both<Measured>): Estimate {
   const change = before === null || after === null ? null : after - before;
   const unjudged = { before, after, change, interval: null, judgement: null };
   const pairs = pairsOf(runs, ({ attempts }) => attempts > 0);
-  if (change === null || pairs.length < minPairs || runs.before.failed + runs.after.failed === 0)
-    return { unjudged, judge: null };
+  const hasEnough = pairs.length >= minPairs && Math.min(runs.before.attempts, runs.after.attempts) >= minInRow;
+  if (change === null || !hasEnough || runs.before.failed + runs.after.failed === 0) return { unjudged, judge: null };
   const judge = (risk: number): Change => {
     const ofBatches = standardError(
       pairs,

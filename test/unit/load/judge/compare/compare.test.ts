@@ -110,7 +110,7 @@ describe('a comparison', () => {
     const older = textOf({ ...usual, totals }, run(2, { home: { factor: 2 } }));
     expect(older).toMatch(/p95 .* \+\d+ % +not judged/);
     expect(older).toContain('NOT JUDGED: an earlier release measured the first run');
-    expect(textOf(usual, run(2, { home: {} }, { seconds: 4 }))).toContain(
+    expect(textOf(usual, run(2, { home: {} }, { seconds: 2 }))).toContain(
       'NOT JUDGED: a judgement needs runs of at least',
     );
   });
