@@ -7,7 +7,7 @@ import type { Timeline } from '../measure/timeline/timeline.ts';
 import { describeLoad } from '../plan/describe-load.ts';
 import { shortName } from '../plan/limits.ts';
 import type { Plan } from '../plan/plan.ts';
-import { arrivalsOf, countsByLoad, schedulesOf } from '../plan/schedules.ts';
+import { arrivalsOf, countsByLoad, type Schedule, schedulesOf } from '../plan/schedules.ts';
 import { arrivalTimeMs, evenly } from '../schedule/arrivals.ts';
 import { meanUsers, termsAt } from '../schedule/load-changes.ts';
 import { latestTerms, loadChangesIn, tablesOf } from '../schedule/schedule-tables.ts';
@@ -70,6 +70,25 @@ function fixedIterations(plan: Plan): number | undefined {
   return total === Infinity ? undefined : total;
 }
 
+/**
+ * Two arrivals at 1/s take two seconds, however soon the second is answered. Returns 0 unless a rate has a fixed number of
+ * iterations, and Infinity if it plans no further arrival.
+ */
+function endOfArrivals({ isClosed, load }: Schedule): number {
+  const { iterations, ...unlimited } = evenly(load);
+  return isClosed || iterations === undefined ? 0 : arrivalTimeMs(unlimited, iterations);
+}
+
+/** Returns the time by which the rates of a run are divided. A run does not wait for it once its iterations have ended. */
+function loadTimeMs(tally: RunTally, endMs: number): number {
+  if (tally.ended !== 'completed' || !rulesOf(tally).lastsAsPlanned) return endMs;
+  const endsMs = schedulesOf(tally.plan).map((schedule) => {
+    const plannedMs = endOfArrivals(schedule);
+    return plannedMs === Infinity ? 0 : Math.min(schedule.endMs, plannedMs);
+  });
+  return Math.max(endMs, ...endsMs);
+}
+
 function reportedLoads(
   { plan, tables }: RunTally,
   durationMs: number,
@@ -79,12 +98,7 @@ function reportedLoads(
   return schedulesOf(plan).map((schedule, index) => {
     const { planned, endMs } = outcomes[index]!;
     const fromMs = schedule.load.follows ? Math.min(schedule.startMs, durationMs) : schedule.startMs;
-    // Two arrivals at 1/s take two seconds, however soon the second is answered.
-    const { iterations, ...unlimited } = evenly(schedule.load);
-    const nextMs =
-      schedule.isClosed || iterations === undefined
-        ? 0
-        : Math.min(schedule.endMs, arrivalTimeMs(unlimited, iterations));
+    const nextMs = Math.min(schedule.endMs, endOfArrivals(schedule));
     const toMs = countsByLoad(plan) ? Math.max(fromMs, Math.min(Math.max(endMs, nextMs), durationMs)) : durationMs;
     const users = schedule.isClosed ? meanUsers(schedule, tablesOf(plan, schedule, tables), toMs) : null;
     return { schedule, terms: terms[index]!, fromMs, toMs, planned, users };
@@ -94,10 +108,11 @@ function reportedLoads(
 /** Completes the input of a report. `durationMs` becomes `run.durationMs`. */
 export function reportInputOf(
   tally: RunTally,
-  durationMs: number,
+  endMs: number,
   { loads: outcomes, ...rest }: Omit<ReportInput, Tallied> & { readonly loads: readonly LoadOutcome[] },
 ): ReportInput {
   const { id, planHash, submission, state, ended, plan, rules, startedAtUnixMs, tables, stoppedBy } = tally;
+  const durationMs = loadTimeMs(tally, endMs);
   const loads = reportedLoads(tally, durationMs, outcomes);
   const planned = loads.map((load) => load.planned);
   const iterations = fixedIterations(plan);

@@ -11,6 +11,8 @@ import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { schedulesOf } from '../../../../node/src/load/plan/schedules.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
+import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
+import { StandaloneResult } from '../../../../node/src/load/run/standalone-result.ts';
 import { stepsOf } from '../../../../node/src/load/figures/steps.ts';
 import { timeNotes } from '../../../../node/src/load/judge/findings/time-notes.ts';
 import { stepTable } from '../../../../node/src/report/compare/words.ts';
@@ -124,6 +126,25 @@ describe('a rate', () => {
     const rows = renderCsv(report).split('\n').slice(1, 10);
     expect(rows.map((row) => Number(row.split(',')[9]))).toEqual([5, ...rates]);
     expect(compareRuns(report, report).steps.map((step) => step.requestsPerSecond.after)).toEqual([...rates, 5]);
+  });
+
+  it.each([
+    [1, 2, 1_020],
+    [0.5, 3, 4_020],
+    [5, 20, 3_820],
+  ])('of %d a second is the planned one after %d iterations that end at %d ms', (target, iterations, endMs) => {
+    const thresholds = ['requests', 'requests, step: b', 'iterations'].map((each) => `${each}, expect: perSecond > 0`);
+    const load = `model: rps, target: ${target}, iterations: ${iterations}`;
+    const plan = planOf({ load, steps: [get('a'), get('b')], thresholds });
+    const result = new StandaloneResult(plan, { id: 'run', planHash: '' });
+    for (const interval of runAgainst({ responseMs: () => 10 }, plan).sent) result.add(interval);
+    const report = buildReport(result.reportInput({ state: 'finished', ended: 'completed', endMs }));
+    expect(report.totals.requestsPerSecond).toBe(2 * target);
+    expect(report.thresholds!.map(({ actual }) => actual)).toEqual([2 * target, target, target]);
+    expect(requestTable(report, '', stepsOf(report)).rows.map(({ cells }) => Number(cells[2]))).toEqual([
+      target,
+      target,
+    ]);
   });
 
   it('leaves out steps that could not be built, except among the failures', () => {

@@ -33,6 +33,8 @@ const addedIn = {
   failsByDefault: 6,
   /** Thresholds have an id and a kind, and the result says how the run relates to its baseline. */
   judgesBaseline: 6,
+  /** A run with a fixed number of arrivals lasts for their planned time, however soon the last one is answered. */
+  lastsAsPlanned: 6,
   /** Today's generators send what the plan meant to the release that began the run. */
   canBeSent: 6,
 };
