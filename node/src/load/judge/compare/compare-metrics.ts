@@ -33,14 +33,15 @@ const statistics = new Map<MetricType, readonly Statistic[]>([
   ['gauge', ['mean']],
 ]);
 
-/** Estimates the changes of the metrics that both runs have with the same type. */
+/** Estimates the changes of the metrics that both runs have with the same type and query. */
 export function estimateMetrics(runs: Both<RunReport>): readonly MetricEstimate[] {
   const drift = minHalfWidth({ before: runs.before.run, after: runs.after.run });
   return (runs.after.metrics ?? []).flatMap((after) => {
     const { name, type } = after;
     const before = runs.before.metrics?.find((each) => each.name === name && each.type === type);
+    if (before === undefined || hasOtherQuery(runs, after)) return [];
     // Each series is compared by itself, as thresholds judge it.
-    if (before === undefined || isPooled(before, runs.before) || isPooled(after, runs.after)) return [];
+    if (isPooled(before, runs.before) || isPooled(after, runs.after)) return [];
     // A gap may hide the very values that differ.
     const hasGap = (wholeOf(before, runs.before).missing ?? wholeOf(after, runs.after).missing) !== undefined;
     // Nobody has asked for a server timing without a threshold, so it must not fail a pipeline.
@@ -59,6 +60,19 @@ export function estimateMetrics(runs: Both<RunReport>): readonly MetricEstimate[
       ...(hasGap && { judge: null }),
     }));
   });
+}
+
+/** Another query may measure something else, or in another unit. */
+function hasOtherQuery({ before, after }: Both<RunReport>, metric: MetricReport): boolean {
+  const { name, query } = wholeOf(metric, after);
+  return before.metrics?.some((each) => each.name === name && each.query !== query) ?? false;
+}
+
+/** Names the metrics whose query has changed, in a sentence without a full stop. Empty if there are none. */
+export function changedQueryNotes(runs: Both<RunReport>): readonly string[] {
+  const changed = (runs.after.metrics ?? []).filter((each) => each.seriesOf === undefined && hasOtherQuery(runs, each));
+  const names = changed.map(({ name }) => name).join(', ');
+  return changed.length === 0 ? [] : [`metrics that are not compared, because their query differs: ${names}`];
 }
 
 function estimate(

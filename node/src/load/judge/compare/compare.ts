@@ -21,7 +21,8 @@ import { mergeBuckets } from '../../measure/histogram/log-histogram.ts';
 import { isMeasured } from '../../plan/metrics.ts';
 import { doubtsSince } from '../responses/between-runs.ts';
 import { doubtText } from '../responses/names.ts';
-import { estimateMetrics } from './compare-metrics.ts';
+import { changedQueryNotes, estimateMetrics } from './compare-metrics.ts';
+import { flatteredInMetric, flatteredInTime, type Side } from './quick-errors.ts';
 import { areRatesComparable, missingBatchesNote } from '../../result/compat/notes.ts';
 
 /** The accepted probability of a false positive anywhere in a comparison. It is split equally among all tests. */
@@ -69,21 +70,31 @@ function comparisonOf(runs: Both<RunReport>, differences: readonly string[], onl
     const isOfTarget = change.judgement === only && Math.abs(change.after! - change.before!) > minChange;
     return only === undefined || isOfTarget ? change : unjudged;
   };
-  const metrics = ofMetrics.map((each) => ({
-    ...each.figure,
-    ...(only === undefined ? changeOf(each) : each.unjudged),
-  }));
+  const flattered = new Set<Side>();
+  const unlessFlattered = (found: Change, side: Side | null): Change => {
+    if (side === null) return found;
+    flattered.add(side);
+    return { ...found, change: null, interval: null, judgement: null };
+  };
+  const metrics = ofMetrics.map((each) => {
+    const found = only === undefined ? changeOf(each) : each.unjudged;
+    return { ...each.figure, ...unlessFlattered(found, flatteredInMetric(runs, found)) };
+  });
   const steps = rows.map((row, at): ComparedStep => ({
     title: row.title,
     ...(row.isTotal && { isTotal: true }),
     requestsPerSecond: both((side) => requestRateOf(row[side], row[side])),
     ...(!areRatesComparable(runs) && { ratesNotComparable: true }),
-    ...byFigure((figure) => changeOf(estimates[at]![figure])),
+    ...byFigure((figure) => {
+      const found = changeOf(estimates[at]![figure]);
+      return figure === 'failed' ? found : unlessFlattered(found, flatteredInTime(runs, row, figure, found));
+    }),
     ...(row.before.batches && row.after.batches && { times: both((side) => mergeBuckets(row[side].batches!)) }),
   }));
+  const isInDoubt = (doubts.length > 0 || flattered.size > 0) && tests > 0;
   return {
     schema: 'tutti.comparison/1',
-    outcome: obstacles.length > 0 ? 'notComparable' : outcomeOf(steps, metrics, doubts.length > 0 && tests > 0),
+    outcome: obstacles.length > 0 ? 'notComparable' : outcomeOf(steps, metrics, isInDoubt),
     before: before.run,
     after: after.run,
     obstacles,
@@ -91,8 +102,10 @@ function comparisonOf(runs: Both<RunReport>, differences: readonly string[], onl
     notes: [
       ...(obstacles.length === 0 && tests === 0 ? [whyNotJudged(runs)] : []),
       ...(earlierDoubt === null ? [] : [`in ${runNames.before}, ${earlierDoubt}, so its times may be too good`]),
+      ...[...flattered].map(flatteredNote),
       ...circumstancesOf(runs),
       ...unmatched,
+      ...changedQueryNotes(runs),
     ],
     steps,
     ...(metrics.length > 0 && { metrics }),
@@ -121,6 +134,9 @@ function outcomeOf(
   if (steps.some(hasSetback) && judgements.delete('better')) judgements.add('unclear');
   return (['worse', 'better', 'unclear'] as const).find((each) => judgements.has(each)) ?? 'notJudged';
 }
+
+const flatteredNote = (side: Side): string =>
+  `requests of ${runNames[side]} failed, so the figures that its errors may have improved are not compared`;
 
 function whyNotJudged(runs: Both<RunReport>): string {
   return (

@@ -22,7 +22,7 @@ export interface Comparison {
   readonly notes: readonly string[];
   /** The steps that both runs have, in the order of the later plan. If there are several, "All steps" comes last. */
   readonly steps: readonly ComparedStep[];
-  /** The metrics that both runs have with the same type. Omitted if there are none. */
+  /** The metrics that both runs have with the same type and query. Omitted if there are none. */
   readonly metrics?: readonly ComparedMetric[];
 }
 
@@ -60,7 +60,7 @@ export interface ComparedStep extends Readonly<Record<ComparedFigure, Change>> {
 export interface Change extends Both<number | null> {
   /** The values that are lower bounds, because requests got no response. Omitted if there are none. */
   readonly atLeast?: readonly (keyof Both<unknown>)[];
-  /** For a time, relative to `before`: 0.2 is 20 % slower. For a share, the difference. */
+  /** For a time, relative to `before`: 0.2 is 20 % slower. For a share, the difference. Null if errors may explain it. */
   readonly change: number | null;
   /** The confidence interval of the change. Null if the figure is not judged. */
   readonly interval: readonly [low: number, high: number] | null;

@@ -16,7 +16,7 @@ export const driftAllowance = 1.2;
 export const minChangeMs = 0.5;
 export const minChangeInShare = 0.001;
 
-const quantiles = { p50: 0.5, p95: 0.95, p99: 0.99 } as const;
+export const quantiles = { p50: 0.5, p95: 0.95, p99: 0.99 } as const;
 
 /** The requests of a step, or of all steps. */
 export interface Measured extends Pick<StepReport, 'duringLoad' | 'requests' | 'failed' | 'response'> {
