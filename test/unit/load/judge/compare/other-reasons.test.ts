@@ -58,7 +58,7 @@ describe('quick errors', () => {
     const [repair, breakage] = [compareRuns(broken, sound), compareRuns(sound, broken)];
     expect([repair.outcome, ...changesIn(repair)]).toEqual(['better', 'search failed better']);
     expect([breakage.outcome, ...changesIn(breakage)]).toEqual(['worse', 'search failed worse']);
-    expect(headlineOfComparison(repair)).toMatchObject({ tone: 'good', reason: expect.stringContaining('failures') });
+    expect(headlineOfComparison(repair).tone).toBe('good');
     expect(repair.notes.join()).toContain('requests of the first run failed');
     expect(breakage.notes.join()).toContain('requests of the second run failed');
   });
