@@ -15,6 +15,7 @@ export const driftAllowance = 1.2;
 /** Smaller changes are irrelevant, even if they are statistically significant. */
 export const minChangeMs = 0.5;
 export const minChangeInShare = 0.001;
+const halfWidthOfMinute = 0.1;
 
 export const quantiles = { p50: 0.5, p95: 0.95, p99: 0.99 } as const;
 
@@ -63,7 +64,10 @@ function estimateTime(runs: Both<Measured>, name: keyof typeof quantiles): Estim
   const byNoise = (risk: number): Interval | null => {
     if (!hasEnough || pairs.length < minPairs) return null;
     const error = driftAllowance * standardError(pairs, (batches) => logQuantile(batches, q));
-    const halfWidth = Math.max(criticalT(pairs.length - 1, risk) * error, Math.log1p(minHalfWidth(runs)));
+    const least = Math.log1p(minHalfWidth(runs));
+    // The drift that a run is too short to show comes on top of the noise of its requests.
+    const unseen = Math.sqrt(Math.max(0, least ** 2 - Math.log1p(halfWidthOfMinute) ** 2));
+    const halfWidth = Math.max(Math.hypot(criticalT(pairs.length - 1, risk) * error, unseen), least);
     return [(after / before) * Math.exp(-halfWidth) - 1, (after / before) * Math.exp(halfWidth) - 1];
   };
   const gap = hasEnough || name === 'p50' ? gapBetween(runs, q, after / before) : null;
@@ -127,7 +131,7 @@ function gapBetween(runs: Both<Measured>, q: number, ratio: number): Gap | null 
  */
 export function minHalfWidth({ before, after }: Both<Pick<Measured, 'durationMs'>>): number {
   const minutes = Math.min(before.durationMs, after.durationMs) / 60_000;
-  return Math.min(0.25, 0.1 / Math.sqrt(Math.min(4, minutes)));
+  return Math.min(0.25, halfWidthOfMinute / Math.sqrt(Math.min(4, minutes)));
 }
 
 function estimateFailures(runs: Both<Measured>): Estimate {

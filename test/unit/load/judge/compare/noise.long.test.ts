@@ -43,3 +43,12 @@ it.for([
   const different = outcomes.filter((outcome) => outcome === 'worse' || outcome === 'better');
   expect(different.length / outcomes.length).toBeLessThanOrEqual(0.05);
 });
+
+// Here the noise of the requests is about as large as the drift that the batches do not show.
+it('calls at most 5 % of equal pairs different at 10 requests a second for 30 s', { timeout: 300_000 }, () => {
+  const usual = Array.from({ length: 800 }, (_, at) => simulate(500_000 + at, { rate: 10, seconds: 30 }));
+  const outcomes = usual.flatMap((before, at) =>
+    [1, 2, 3].map((partner) => compareRuns(before, usual[(at + partner) % usual.length]!).outcome),
+  );
+  expect(outcomes.filter((outcome) => outcome !== 'unclear').length / outcomes.length).toBeLessThanOrEqual(0.05);
+});
