@@ -37,7 +37,8 @@ const followed = [
     'report.html',
   ],
   ['reading-a-result.md', /client_error[^]*NOT (JUDGED|COMPARABLE)/, 'after.json'],
-  ['ci.md', /baseline/, 'comparison.md'],
+  ['ci.md', /p95 < 2s/, 'comparison.md'],
+  ['gate.md', /no baseline yet[^]*this run is accepted[^]*no baseline yet/, 'results'],
   ['real-traffic.md', /iterations +6, 0 failed[^]*iterations +3, 0 failed[^]*random arrivals/, 'report.html'],
   ['many-machines.md', /(planned|iterations) +90\b/, 'report.html'],
 ] as const;

@@ -180,7 +180,9 @@ describe('a revision that serves empty pages', () => {
     );
 
     const rollback = await against(report, () => page);
-    expect(rollback.said).toContainEqual(expect.stringMatching(/^warning: the baseline may be too quick, because steps/));
+    expect(rollback.said).toContainEqual(
+      expect.stringMatching(/^warning: the baseline may be too quick, because steps/),
+    );
   });
 
   it('is told against a baseline to which no threshold refers', async () => {
