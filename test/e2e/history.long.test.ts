@@ -151,5 +151,13 @@ describe('the history of a cluster', { timeout }, () => {
     const { stdout, stderr } = await tutti(['runs', 'gs://plans/ci/'], google);
     expect(stdout.match(/^gs:\S+/gm), stderr).toEqual(['gs://plans/ci/a.json', 'gs://plans/ci/b.json']);
     expect(stderr).toMatch(/^warning: gs:\/\/plans\/ci\/foreign\.json: this is JSON, but not a result.*\n$/);
+
+    // The newer of the two has failed, so only the other is the baseline.
+    const plan = planFile(nodes.directory, planWithBaseline(target.port));
+    const gated = await tutti(['run', plan, '--baseline', 'gs://plans/ci/', '--json', '--quiet'], google);
+    expect(JSON.parse(gated.stdout), gated.stderr).toMatchObject({
+      run: { baseline: expect.stringContaining(reports[0]!.run.id) as unknown },
+      thresholds: [{ kind: 'baseline', passed: false }],
+    });
   });
 });

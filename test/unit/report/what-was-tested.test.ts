@@ -88,13 +88,6 @@ thresholds:${thresholds}`;
     ]);
     expect(partsWithoutLimit(plan, valid)).toEqual([]);
   });
-
-  it.each(['{', 'null', '{"split":7}'])('ignore the damaged tag %s', async (json) => {
-    const text = planWith(
-      ` [{ metric: responseTime, expect: p99 < 1s }]\nmetadata: { tags: ['tutti.thresholds=${json}'] }`,
-    );
-    expect(partsWithoutLimit(await checkPlanHere(text), valid)).toEqual([]);
-  });
 });
 
 it.each([40, 60, 80, 100, 120, 200])('the summary has the whole load in %i columns', (width) => {

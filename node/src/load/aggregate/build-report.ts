@@ -1,4 +1,4 @@
-import { type Threshold, thresholdId } from '../plan/thresholds.ts';
+import type { Threshold } from '../plan/thresholds.ts';
 import { describeStatus } from '../plan/steps.ts';
 import { flawsBeyondLostNodes, heldLoadOf, slowdownsOf } from '../judge/index.ts';
 import { rampOf } from './growing-load.ts';
@@ -8,7 +8,7 @@ import { neverRan, tooShortFor, withLoadTimes } from './build-rates.ts';
 import { totalsOf } from './build-steps.ts';
 import { prepareSummary, summaryOf } from './report-summary.ts';
 import type { ReportInput } from './report-input.ts';
-import { judgeDefaults, judgeIncomplete, judgeThresholds } from '../judge/thresholds/index.ts';
+import { judgeDefaults, judgeIncomplete, judgeThresholds, thresholdId } from '../judge/thresholds/index.ts';
 import { partsWithoutLimit, withComparison } from '../judge/baseline/index.ts';
 import { withBatches, withTimelines } from './periods.ts';
 import { buildCourse, type Course, examine, risesOf, type Subject, withCourse } from '../judge/course/index.ts';

@@ -1,5 +1,4 @@
 import { clip } from '../../lib/text/clip.ts';
-import { hashOfText } from '../../lib/text/hash.ts';
 import { formatDurationMs, parseDurationMs, parseExactMs, type ParseResult } from '../../lib/text/units.ts';
 import type { ErrorCategory } from './statuses.ts';
 import type { Selection } from './step-classes.ts';
@@ -179,16 +178,6 @@ function limitOf(figure: Figure, written: string): ParseResult<number> {
   }
   if (amount !== undefined && percent === '') return { ok: true, value: Number(amount) };
   return { ok: false, message: `"${clip(written)}" is not a number; write, for example, ${statistic} < 100` };
-}
-
-/** Identifies a threshold, or one part of it, by what the plan says. It is the same in every run, whatever the baseline. */
-export function thresholdId(threshold: Threshold | BaselineThreshold): string {
-  const { metric, statistic, operator, scenario, step, region, only, each, status, outcome, error } = threshold;
-  const { baseline, fromMs, toMs } = threshold;
-  const limit = baseline ? [baseline.factor, baseline.offset] : (threshold as Threshold).limit;
-  const filters = [only, each, status && describeStatus(status), outcome, error, fromMs, toMs];
-  const hash = hashOfText(JSON.stringify([metric, statistic, operator, limit, scenario, step, region, ...filters]));
-  return hash.toString(16).padStart(8, '0');
 }
 
 /** Describes a threshold in the words of the plan, as in `responseTime p95 < 500ms (step Log in, from 1m to 5m)`. */

@@ -23,6 +23,7 @@ const usual = {
   limit: 'expect: p50 < baseline + 25%',
   more: '',
   status: 200,
+  failsEvery: Infinity,
   /** Whether its result is saved in the folder, whatever its outcome. It is always kept in the history. */
   isSaved: true,
 };
@@ -40,7 +41,7 @@ beforeEach(() => {
 
 /** Does what `tutti run` does, against a simulated site that takes this long. */
 async function run(ms: number, changes: Partial<typeof usual> & BaselineOptions = { baseline: folder }) {
-  const { name, host, rate, step, limit, more, status, isSaved } = { ...usual, ...changes };
+  const { name, host, rate, step, limit, more, status, failsEvery, isSaved } = { ...usual, ...changes };
   const text = `metadata: { ${name && `name: ${name}`} }
 config: { baseUrl: 'https://${host}', duration: 3s }
 load: { model: rps, target: ${rate} }
@@ -51,7 +52,9 @@ thresholds: [{ metric: responseTime, expect: p50 < 900ms }, { metric: responseTi
   const loaded = await withBaseline(written, changes, { history: 'machine', regions: ['local'] });
   expect([loaded.text, loaded.plan.metadata]).toEqual([text, written.plan.metadata]);
   const plan = { ...loaded.plan, fingerprint: fingerprintOf(loaded.plan) };
-  const measured = runAgainst({ responseMs: () => ms, answer: () => ({ status }) }, plan).report();
+  let answers = 0;
+  const answer = () => ({ status: ++answers % failsEvery === 0 ? 503 : status });
+  const measured = runAgainst({ responseMs: () => ms, answer }, plan).report();
   const [id, atMs] = [`run-${++runs}`, Date.UTC(2027, 0, runs)];
   const names = { id, startedAt: new Date(atMs).toISOString(), target: `https://${host}` };
   const report: RunReport = { ...measured, run: { ...measured.run, ...names } };
@@ -174,6 +177,13 @@ describe('one result', () => {
     const { file } = await run(2, { status: 500 });
     await expect(run(100, { baseline: file })).rejects.toThrow("the baseline's requests failed (100");
     expect((await run(100, { baseline: file, accept: true })).code).toBe(0);
+  });
+
+  it('may have failed requests that its own threshold allows, as in a test of overload', async () => {
+    const more = '{ metric: failedRequests, expect: share <= 100% }';
+    const [allowed, unwanted] = [await run(100, { more, failsEvery: 2 }), await run(100, { failsEvery: 2 })];
+    expect((await run(100, { baseline: allowed.file })).code).toBe(0);
+    await expect(run(100, { baseline: unwanted.file })).rejects.toThrow("the baseline's requests failed (50");
   });
 
   it('is refused if it is not valid', async () => {

@@ -92,6 +92,28 @@ describe('a command', () => {
     expect(decodeCommand(encodeCommand(submission(text)), 1)).toEqual({ ...submission(text), format: baseFormat });
   });
 
+  it('of 0.9.0 has the baseline that its tags describe, unless they are damaged or newer', () => {
+    // 0.9.0 wrote this for `{ each: step, expect: p95 < baseline + 10% }`.
+    const origin =
+      '{"resolved":3737388045,"split":[{"first":1,"count":1,"each":"step","baseline":{"factor":1.1,"offset":0}}]}';
+    const stored = (tag: string, format: number) => {
+      const text = `metadata: { tags: ['tutti.thresholds=${tag}', 'tutti.baseline=r-1'] }
+config: { baseUrl: 'http://127.0.0.1:1', duration: 20s }
+load: { model: rps, target: 100 }
+scenarios: [{ name: buy, steps: [{ name: log in, request: { path: / } }, { name: new, request: { path: / } }] }]
+thresholds: [{ metric: responseTime, expect: p99 < 1s }, { metric: responseTime, expect: p95 < 105ms, step: log in }]`;
+      const json = JSON.parse(textOf(encodeCommand(submission(text)))) as object;
+      return (decodeCommand(bytes({ ...json, format }), 1) as Extract<Command, { kind: 'submitRun' }>).plan;
+    };
+    expect(stored(origin, 28)).toMatchObject({
+      baseline: { kind: 'unused', name: 'r-1' },
+      thresholds: [{ limit: 1_000 }, { limit: 105, step: 'log in' }],
+      baselineThresholds: [{ each: 'step', statistic: 'p95', baseline: { factor: 1.1 } }],
+    });
+    for (const tag of ['{', 'null', '{"split":7}']) expect(stored(tag, 28).baselineThresholds).toBeUndefined();
+    expect(stored(origin, 29).baseline).toBeUndefined();
+  });
+
   it('from a newer version throws DATA_TOO_NEW, whatever its content', () => {
     const newer = bytes({ kind: 'desire', term: 1, format: newestFormat + 1 });
     expect(() => decodeCommand(newer, 12)).toThrow(

@@ -6,12 +6,12 @@ import {
   describeThreshold,
   isUpperLimit,
   type Threshold,
-  thresholdId,
   unitOf,
 } from '../../plan/thresholds.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { splitByPlan, splitByRegion } from '../thresholds/each.ts';
+import { thresholdId } from '../thresholds/id.ts';
 import type { JudgedPlan } from '../thresholds/sample.ts';
 import { typicalValue } from './margin.ts';
 import { type BaselineValue, baselineValue, limitFrom } from './values.ts';

@@ -3,6 +3,7 @@
 export { thresholdToStopAfter, thresholdToStopAt } from './abort.ts';
 export { judgeDefaults } from './defaults.ts';
 export { covers, splitByPlan, splitByRegion } from './each.ts';
+export { thresholdId } from './id.ts';
 export { type JudgedThreshold, judgeIncomplete, judgeThresholds } from './judge.ts';
 export { readingOf } from './measure-reading.ts';
 export { addSample, decodeSample, type EncodedSample, type JudgedPlan } from './sample.ts';

@@ -70,6 +70,23 @@ describe('a baseline', () => {
     expect(limits).toEqual(['responseTime max < 100ms (step log in)']);
   });
 
+  it('holds a limit on times for each region, also for each step', async () => {
+    const regions = ['eu', 'us'].map((region) => ({ region, measurements: input().regions[0]!.measurements }));
+    const text = `config: { baseUrl: 'http://127.0.0.1:1', duration: 20s }
+load: { model: rps, target: 100 }
+scenarios: [{ name: buy, steps: [{ name: log in, request: { path: / } }] }]
+thresholds:
+  - { metric: responseTime, each: step, expect: p95 < baseline + 10% }
+  - { metric: requests, expect: count > baseline - 10% }`;
+    const [times, count] = (await withLimitsOf(buildReport(input({ regions })), text)).plan.thresholds!;
+    expect(times).toMatchObject({ step: 'log in', each: 'region' });
+    expect(times!.regionLimits).toEqual([
+      ['eu', 105],
+      ['us', 105],
+    ]);
+    expect(count!.regionLimits).toBeUndefined();
+  });
+
   it('warns of a test that is too short for its margin', async () => {
     const saidOf = async (margin: string) =>
       (await resolve(`  - { metric: responseTime, expect: p50 < baseline + ${margin} }`)).said;
