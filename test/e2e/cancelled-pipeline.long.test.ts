@@ -87,7 +87,7 @@ it('GitLab: the secret survives the leader, reaches its new process, and is nowh
   expect((await cluster.report()).run.ended).toBe('stopped');
   expect(new Set(bodies)).toEqual(new Set([secret]));
   expect(readFileSync(join(cwd, 'result.json'), 'utf8')).toContain('said ***');
-  expect(existsSync(join(cwd, 'baseline.json'))).toBe(false);
+  expect(readdirSync(join(cwd, 'tutti-results'))).toEqual([]);
   await expect(cluster.submit(plan(), 'later')).rejects.toMatchObject({ code: 'NOT_SET_UP' });
   const written = contentsOf(cluster.directory) + contentsOf(cwd) + job.stdout + job.stderr;
   expect(/marmalade|zebra/.exec(written)?.[0]).toBeUndefined();
