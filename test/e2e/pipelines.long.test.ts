@@ -1,73 +1,110 @@
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { once } from 'node:events';
+import { existsSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { delimiter, join, resolve } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
-import { parse } from 'yaml';
-import { openTarget } from '../integration/load/run/target.ts';
-import { planWithBaseline } from './support/baseline-plan.ts';
-import { planFile } from './support/plan-file.ts';
-import { type Ended, run } from './support/tutti.ts';
+import { expect, it, onTestFinished } from 'vitest';
+import { GitHub } from '../simulation/pipelines/github.ts';
+import { GitLab } from '../simulation/pipelines/gitlab.ts';
+import { type Job, type Pipeline, Repository } from '../simulation/pipelines/repository.ts';
+import { marker } from '../simulation/pipelines/service.ts';
 
-/** Runs the scripts of examples/pipelines twice, each time in a new checkout that has only what the cache restores. */
+/** Runs examples/pipelines with the real command, each job in a new checkout that has only what the cache restores. */
 
-let target: Awaited<ReturnType<typeof openTarget>>;
-let folder: string;
-beforeEach(async () => {
-  [target, folder] = [await openTarget(), mkdtempSync(join(tmpdir(), 'tutti-pipeline-'))];
-  for (const checkout of ['first', 'second']) mkdirSync(join(folder, checkout));
-});
-afterEach(() => target.close().then(() => rmSync(folder, { recursive: true })));
+const machine = {
+  PATH: `${resolve('node/bin')}${delimiter}${process.env.PATH ?? ''}`,
+  GENERATORS: '1',
+  METRICS_ADDR: 'none',
+};
+const slowMs = 1_500;
 
-const example = (name: string): unknown => parse(readFileSync(`examples/pipelines/${name}`, 'utf8'));
-const read = (path: string): string => readFileSync(join(folder, path), 'utf8');
-
-const shell = (checkout: string, script: string, environment = {}): Promise<Ended> =>
-  run('bash', ['-eo', 'pipefail', '-c', `cd "$CHECKOUT"\n${script}`], {
-    CHECKOUT: join(folder, checkout),
-    PLAN: planFile(folder, planWithBaseline(target.port)),
-    PATH: `${resolve('node/bin')}${delimiter}${process.env.PATH ?? ''}`,
-    GITHUB_STEP_SUMMARY: 'summary.md',
-    XDG_STATE_HOME: join(folder, 'state'),
-    // GitHub sets these even if the repository does not have them.
-    TUTTI_NODES: '',
-    API_AUTH_TOKEN: '',
-    GENERATORS: '1',
-    METRICS_ADDR: 'none',
-    ...environment,
+async function openService(): Promise<{ delayMs: number; requests: number; planWith(step: string): string }> {
+  const server = createServer((_, response) => {
+    service.requests++;
+    setTimeout(() => response.end('ok'), service.delayMs);
   });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  const service = {
+    delayMs: 100,
+    requests: 0,
+    // Users that wait for their responses are never late, so a busy machine leaves the run valid.
+    planWith: (step: string) => `version: '1.0'
+metadata: { name: shop }
+config: { baseUrl: 'http://127.0.0.1:${(server.address() as AddressInfo).port}', timeout: 60s }
+load: { model: concurrent, users: 3, iterations: 3 }
+scenarios: [{ name: visit, steps: [{ name: ${step}, request: { method: GET, path: / } }] }]
+thresholds: [{ metric: responseTime, step: ${step}, expect: p50 < baseline + 700ms }]
+`,
+  };
+  return service;
+}
 
-it('the workflow for GitHub Actions works without a baseline, and then fails on a regression and says so', async () => {
-  const { jobs } = example('github-actions.yml') as {
-    jobs: { 'load-test': { steps: readonly { name?: string; run?: string }[] } };
-  };
-  const scripts = jobs['load-test'].steps.flatMap(({ name, run }) => (name === 'Install tutti' ? [] : (run ?? [])));
-  const job = async (checkout: string): Promise<Ended> => {
-    const ran = await shell(checkout, scripts[0]!);
-    for (const script of scripts.slice(1)) expect(await shell(checkout, script)).toMatchObject({ code: 0 });
-    return ran;
-  };
-  expect((await job('first')).code).not.toBe(99);
-  expect(read('first/summary.md')).toMatch(/^The main branch has no run to compare with yet\.\n\n[^]*home/);
-  await shell('second', 'cp ../first/baseline.json .');
-  expect((await job('second')).code).toBe(99);
-  expect(read('second/summary.md')).toMatch(/^<!-- tutti\.comparison\/1 -->[^]*Failed/);
-  expect(read('second/baseline.json')).toBe(read('second/result.json'));
-});
+it.each([
+  ['GitHub', GitHub, []],
+  ['GitLab', GitLab, ['comparison.md', 'junit.xml']],
+])(
+  'on %s, a slowdown or a changed plan fails until somebody accepts it',
+  { timeout: 600_000 },
+  async (_, Platform, ownArtifacts) => {
+    const [service, platform] = [await openService(), new Platform()];
+    const repository = new Repository(platform, machine);
+    const [plan, renamed] = [service.planWith('home'), service.planWith('start')];
+    const run = async (pipeline: Pipeline, code: number, { isKept = false } = {}): Promise<Job> => {
+      const before = platform.cached;
+      const job = await repository.run(pipeline);
+      expect(job.code, job.log).toBe(code);
+      if (isKept) expect(platform.cached['tutti-results/latest.json']).toBe(job.artifacts['result.json']);
+      else expect(platform.cached).toEqual(before);
+      expect(job.summary.includes(marker), job.summary).toBe(code !== 0);
+      return job;
+    };
 
-it('the job for GitLab does the same, and a history that cannot be written changes nothing', async () => {
-  const { 'load-test': job } = example('gitlab-ci.yml') as {
-    'load-test': { script: readonly string[]; artifacts: { paths: readonly string[]; reports: { junit: string } } };
-  };
-  const first = await shell('first', job.script.join('\n'), { HISTORY_MAX_RUNS: '0' });
-  expect(first.stdout, first.stderr).toContain('no run to compare with yet');
-  expect(first.code).not.toBe(99);
-  expect(existsSync(join(folder, 'state'))).toBe(false);
-  await shell('second', 'cp ../first/baseline.json . && touch ../state');
-  const second = await shell('second', job.script.join('\n'));
-  expect(second.code).toBe(99);
-  expect(second.stderr).toContain(
-    `warning: the result is not kept in ${join(folder, 'state', 'tutti', 'runs')}: ENOTDIR`,
-  );
-  for (const file of [...job.artifacts.paths, job.artifacts.reports.junit]) expect(read(`second/${file}`)).not.toBe('');
-  expect(read('second/baseline.json')).toBe(read('second/result.json'));
+    const first = await run(repository.push(plan, 'Begin'), 0, { isKept: true });
+    expect(first.summary).toContain('there was no baseline yet');
+    const second = await run(repository.push(plan, 'Work'), 0, { isKept: true });
+    expect(Object.keys(second.artifacts).sort()).toEqual(
+      ['comparison.html', 'report.html', 'result.json', ...ownArtifacts].sort(),
+    );
+
+    service.delayMs = slowMs;
+    const slow = await run(repository.push(plan, 'Check passwords properly'), 99);
+    expect(slow.log).toContain('the baseline is the median of');
+    expect(slow.artifacts['comparison.md'] ?? slow.summary).toContain('<!-- tutti.comparison/1 -->');
+    const next = repository.push(plan, 'Fix a typo');
+    await run(next, 99);
+    await run(next, 99);
+
+    const { requests } = service;
+    const refused = await run(repository.request(renamed, 'Rename a step'), 104);
+    expect(refused.log).toContain('this run cannot be compared');
+    expect(service.requests).toBe(requests);
+
+    // This setting would fail any job that got it.
+    repository.settings = { TUTTI_NODES: 'not an address' };
+    const fork = await run(repository.request(renamed, 'Rename a step', { isFork: true }), 0);
+    expect(fork.summary).toContain('comes from a fork, so it is not compared');
+    expect(fork.artifacts).not.toHaveProperty(['comparison.html']);
+    repository.settings = {};
+
+    await run(repository.request(renamed, `Rename a step ${marker}`), 0);
+    const merge = repository.push(renamed, `Merge a branch\n\nRename a step ${marker}`, 'Fix another typo');
+    expect((await run(merge, 0, { isKept: true })).summary).toContain('this run is accepted');
+    const after = await run(repository.push(renamed, 'Work'), 0, { isKept: true });
+    expect(after.summary).toContain('in the last accepted run');
+  },
+);
+
+it('a job needs no history, and one that cannot be written changes nothing', async () => {
+  const plan = (await openService()).planWith('home');
+  const repository = new Repository(new GitLab(), machine);
+  const state = join(repository.folder, 'state');
+  repository.settings = { HISTORY_MAX_RUNS: '0' };
+  expect(await repository.run(repository.push(plan, 'Begin'))).toMatchObject({ code: 0 });
+  expect(existsSync(state)).toBe(false);
+  repository.settings = {};
+  writeFileSync(state, '');
+  const { code, log } = await repository.run(repository.push(plan, 'Work'));
+  expect(code, log).toBe(0);
+  expect(log).toContain(`warning: the result is not kept in ${join(state, 'tutti', 'runs')}: ENOTDIR`);
 });
