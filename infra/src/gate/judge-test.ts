@@ -42,8 +42,19 @@ export function judgeTest(stored: RunReport, version: TestVersion, files?: strin
   const acceptedAt = version.acceptedRuns?.get(report.run.id);
   if (acceptedAt !== undefined) return { exitCode: exitCodes.ok, acceptedAt };
   const reason =
-    exitCodeOf(stored) === exitCodes.ok ? (earlierDoubt(report, version) ?? report.baseline?.failure) : undefined;
+    exitCodeOf(stored) === exitCodes.ok
+      ? (earlierDoubt(report, version) ?? report.baseline?.failure ?? earlierEscape(report, version))
+      : undefined;
   return reason === undefined ? { exitCode } : { exitCode: exitCodes.thresholdsFailed, reason };
+}
+
+/** Up to 0.9.0, a checkout without the keys could start the test of a strict stack, and skip its comparison. */
+function earlierEscape(
+  { skippedThresholds = [] }: RunReport,
+  { followsStrictUpdate, test }: TestVersion,
+): string | undefined {
+  const hasEscaped = followsStrictUpdate && !test?.comparison?.isStrict && skippedThresholds.length > 0;
+  return hasEscaped ? 'an update without a strict baseline started this test' : undefined;
 }
 
 /** The doubt about a result of 0.9.0 left its exit code at 0, and failed only a test with `recent`. */
