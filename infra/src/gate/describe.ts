@@ -1,6 +1,6 @@
 // The sentences beside the verdict of a stack's test. They contain labels, so the caller must escape them.
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
-import { comparisonNotes } from '../../../node/src/load/baselines.ts';
+import { comparisonNotes, isBroken } from '../../../node/src/load/baselines.ts';
 import { doubtText, exitCodeOf, type Headline, headlineOf, headlineText } from '../../../node/src/load/judgement.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { objectOf } from '../outputs.ts';
@@ -31,6 +31,7 @@ export function comparisonLines(stored: RunReport, version: TestVersion, judgeme
     kind === 'unused' && 'NOT COMPARED: the plan has no threshold on the baseline, such as "p95 < baseline + 20%"',
     hasPassed && wrongPageLine(report, version),
     ...comparisonNotes(report, isAccepted),
+    isAccepted && isBroken(report) && 'this run does not become the baseline, because far more of its requests failed',
     ...(!hasPassed || (lacksThreshold && !isAccepted) ? acceptanceLines(report, version, judgement) : []),
   ].filter((line) => typeof line === 'string');
 }

@@ -67,9 +67,11 @@ export function updateHooks(
       if (place.object !== planObject || (baselineOf(config, deployed.plan) ?? labelOf(config)) === undefined)
         return place;
       // A test that the provider uploads has neither, and could pass without its thresholds.
-      const keys = `the baseline and ${config.revision === undefined ? 'tutti:label' : 'the label from tutti:revision'}`;
+      const keys = `tutti:baseline and ${config.revision === undefined ? 'tutti:label' : 'the label from tutti:revision'}`;
       if (versions === null)
-        await context.abort(`${keys} need access to gs://${configBucket}; try again, or remove them`);
+        await context.abort(
+          `${keys} need access to gs://${configBucket}; try again, or remove those keys and any thresholds on the baseline`,
+        );
       progress(
         `${keys} apply only once the plan or a trigger changes, because this test dates from before them`,
         'warning',

@@ -2,6 +2,7 @@ import { allowedMsOf } from '../../../node/src/for-infra/commands.ts';
 import { GoogleFailure } from '../../../node/src/for-infra/google.ts';
 import { visibleLines } from '../../../node/src/lib/escape/terminal.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
+import { baselineOf } from '../config/gate.ts';
 import { CloudFailure } from '../failure.ts';
 import { dateOf } from '../gate/describe.ts';
 import { earlierOutcome } from '../gate/earlier-outcome.ts';
@@ -151,14 +152,15 @@ function announce(context: UpContext, wanted: WantedTest, version: TestVersion):
 }
 
 /** These keys start no run, so the user must not take the result for one that reflects them. */
-function warnOfLaterChanges({ progress }: UpContext, { config }: WantedTest, { test }: TestVersion): void {
+function warnOfLaterChanges({ progress }: UpContext, { config, deployed }: WantedTest, { test }: TestVersion): void {
   if (test === undefined) return;
+  const baseline = baselineOf(config, deployed.plan);
   const added = [
     ...config.regions.filter((region) => !(region in test.nodes)),
-    ...(config.baseline === undefined || config.baseline === test.baseline
+    ...(baseline === undefined || baseline === test.baseline
       ? []
-      : [test.baseline === undefined ? 'tutti:baseline' : 'this value of tutti:baseline']),
-    ...(config.strictBaseline && !test.comparison?.isStrict ? ['tutti:strictBaseline'] : []),
+      : [test.baseline === undefined ? 'a baseline' : 'this value of tutti:baseline']),
+    ...(test.comparison?.isStrict === false ? ['a strict baseline'] : []),
   ];
   if (added.length > 0)
     progress(

@@ -90,6 +90,7 @@ export async function startTest(
   wanted: WantedTest,
   prepareNodes: () => Promise<StackTest['nodes']>,
 ): Promise<TestVersion | null> {
+  let chosen: Awaited<ReturnType<typeof stackBaseline>> | undefined;
   for (let attempt = 1; ; attempt++) {
     const { versions, request, version } = await findTest(context.storage, wanted);
     if (version !== undefined) return version;
@@ -100,7 +101,9 @@ export async function startTest(
       throw new CloudFailure(
         `gs://${wanted.configBucket}/${wanted.object} was changed or deleted; restore it with --refresh`,
       );
-    const { baseline, comparison } = await stackBaseline(context, wanted, versions);
+    // Another attempt would say each limit again.
+    chosen ??= await stackBaseline(context, wanted, versions);
+    const { baseline, comparison } = chosen;
     try {
       await restoreFiles(context, wanted);
       const ofBaseline = await storeBaseline(context.storage, wanted.configBucket, baseline);
