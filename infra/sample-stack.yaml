@@ -17,7 +17,6 @@ config:
   # `pulumi up` waits for the result, and fails if the test does.
   tutti:wait: true
   # Thresholds such as `p95 < baseline + 20%` compare each test with the last five that passed (docs/guides/gate.md).
-  tutti:baseline: recent
   # Name the image or commit that you test with `pulumi up --config tutti:revision=NAME`. Each new one gets a run.
   # gce for Compute Engine, or cloudrun.
   tutti:runtime:

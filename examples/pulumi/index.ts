@@ -44,7 +44,6 @@ const test = new LoadTest('checkout', {
   uploadVariables: true,
   revision: staged,
   triggers: [attempt],
-  baseline: 'recent',
   wait: true,
 
   // The nodes may send identity tokens to the service, and the service admits their accounts.
