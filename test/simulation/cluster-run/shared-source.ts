@@ -21,7 +21,7 @@ class FakeSource {
   readonly reads: string[] = [];
   hasMarker = true;
   /** What a stack adds to each plan. */
-  ofStack: Pick<SourcedPlan, 'stackRegions' | 'startsMachines'> = {};
+  ofStack: Pick<SourcedPlan, 'files' | 'stackRegions' | 'startsMachines'> = {};
   idleMinutes: number | undefined;
   failingStopReads = 0;
   #stop: StoredRequest | null = null;

@@ -1,3 +1,6 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { CustomResource, type Input, output, secret, unknown } from '@pulumi/pulumi';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { LoadTest, type LoadTestArgs } from '../../../infra/src/pulumi/index.ts';
@@ -26,13 +29,18 @@ async function declare(
   // This skips the checks. The component cannot look for its bucket either, because the mock engine gives it no token.
   vi.stubEnv('TUTTI_CLOUD_COMMAND', 'true');
   onTestFinished(() => void vi.unstubAllEnvs());
+  const folder = mkdtempSync(join(tmpdir(), 'tutti-component-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  // A threshold on the baseline would need the bucket.
+  const plan = join(folder, 'plan.yaml');
+  writeFileSync(plan, readFileSync('examples/pulumi/plan.yaml', 'utf8').replaceAll(/^.*baseline.*\n/gm, ''));
   let failure = '';
   const graph = await graphOf(
     async () => {
       const test = new ObservedTest('Checkout', {
         regions: three,
         deploy: { kind: 'image', image: image.replace('ghcr.io/me', 'us-docker.pkg.dev/my-project/tools') },
-        plan: 'examples/pulumi/plan.yaml',
+        plan,
         variables: { site: output(site) },
         settings: { PLAN_GOOGLE_AUDIENCES: site },
         ...args,

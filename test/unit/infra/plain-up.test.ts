@@ -243,28 +243,16 @@ describe('the checks of plain pulumi up', () => {
     expect(lines.join('\n')).toMatch(/^warning: .*connect to itself(\nwarning: could not check .*no access)+$/);
   });
 
-  it.each([
-    [{ site: 'https://staging.example' }, undefined, true],
-    [{ site: 'https://staging.example' }, true, false],
-    [{ site: 'https://shop.example' }, undefined, false],
-  ])('with %j and uploadVariables: %s, warn that uploads differ: %s', async (variables, uploadVariables, isWarned) => {
-    const settings = { PLAN_GOOGLE_AUDIENCES: variables.site };
-    const { beforeChanges, lines } = await update({
-      plan: 'examples/pulumi/plan.yaml',
-      variables,
-      uploadVariables,
-      settings,
-    });
-    await beforeChanges();
-    expect(lines.join().includes('own value for the variable site')).toBe(isWarned);
-    expect(lines.join()).toContain('set tutti:baseline');
-  });
-
   it('leave the upload to the provider if the bucket is out of reach, unless the test has a baseline', async () => {
-    const [plain, compared] = [await update({}), await update({ baseline: 'lastPassed' })];
-    plain.storage.versions = compared.storage.versions = denied;
+    const example = { plan: 'examples/pulumi/plan.yaml', settings: { PLAN_GOOGLE_AUDIENCES: 'https://shop.example' } };
+    const [plain, named, byDefault] = [
+      await update({}),
+      await update({ baseline: 'lastPassed' }),
+      await update(example),
+    ];
+    plain.storage.versions = named.storage.versions = byDefault.storage.versions = denied;
     expect(await plain.beforeChanges()).toMatchObject({ object: 'plan.yaml' });
-    await expect(compared.beforeChanges()).rejects.toThrow('tutti:baseline');
+    for (const compared of [named, byDefault]) await expect(compared.beforeChanges()).rejects.toThrow('tutti:baseline');
   });
 
   it('refuse a new revision on Cloud Run during a run', async () => {

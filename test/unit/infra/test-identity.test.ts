@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { loadStackPlan } from '../../../infra/src/plan-file.ts';
 import { digestOf, identityMetadata } from '../../../infra/src/plan/test-request.ts';
-import { loadDigest, loadObstacle, mixDigest } from '../../../node/src/load/judge/baseline/same-load.ts';
+import { fingerprintOf, obstacleTo } from '../../../node/src/load/baselines.ts';
 import { planHash } from '../../../node/src/load/running.ts';
 import { describeLoad } from '../../../node/src/load/parsing.ts';
+import { resultOf } from '../load/judge/baseline/result-of.ts';
 import { planOf } from '../load/plan/a-plan.ts';
 
 const steps = 'steps: [{ request: { path: "/${log.id}/${n}" } }]';
@@ -34,7 +35,11 @@ async function identityOf(load: string, rows?: string) {
   const deployed = await deployedOf(load, rows);
   const hash = planHash(deployed.text, deployed.loaded.files ?? {});
   const request = [deployed.text, hash, identityMetadata({ ...deployed, triggers: ['v2'] })];
-  return [loadDigest(deployed.plan), digestOf(JSON.stringify(request)).slice(0, 16), describeLoad(deployed.plan)];
+  return [
+    fingerprintOf(deployed.plan).load,
+    digestOf(JSON.stringify(request)).slice(0, 16),
+    describeLoad(deployed.plan),
+  ];
 }
 
 // Version 0.7.0 wrote these values, so never update them: a stack would lose its baseline, or start a run.
@@ -71,11 +76,7 @@ test(
   async () => {
     const obstacle = async (load: string, changed = load) => {
       const [{ plan: before }, { plan }] = [await deployedOf(load), await deployedOf(changed, undefined, '2m')];
-      return loadObstacle(
-        plan,
-        { load: describeLoad(before), plannedDurationMs: before.durationMs },
-        loadDigest(before),
-      );
+      return obstacleTo(plan, resultOf(before));
     };
     const ramp = 'ramp, min: 1, max: 50, rampDuration:';
     for (const load of [
@@ -101,11 +102,10 @@ test('the spacing of arrivals, the speed and the times of the data belong to the
 test('quiet time after a spike, and other weights, are changes of load', { tags: 'long' }, async () => {
   const spike = 'rps, stages: [{ target: 90, duration: 2s }, { target: 1, duration: 1s }]';
   const { plan } = await deployedOf(spike, undefined, '20s');
-  const obstacleAt = (durationMs: number) =>
-    loadObstacle({ ...plan, durationMs }, { plannedDurationMs: 20_000 }, loadDigest(plan));
+  const obstacleAt = (durationMs: number) => obstacleTo({ ...plan, durationMs }, resultOf(plan));
   expect([obstacleAt(21_000), obstacleAt(240_000)]).toEqual([null, expect.stringContaining('quiet time')]);
   const scenarios = plan.scenarios.map((each) => ({ ...each, weight: 1 }));
-  expect(mixDigest({ ...plan, scenarios })).not.toBe(mixDigest(plan));
+  expect(fingerprintOf({ ...plan, scenarios }).mix).not.toBe(fingerprintOf(plan).mix);
 });
 
 test('loops, conditions and unmeasured scenarios are part of the mix, and other requests are not', () => {
@@ -113,7 +113,7 @@ test('loops, conditions and unmeasured scenarios are part of the mix, and other 
     const text = `config: { baseUrl: 'https://shop.example', duration: 5s }
 load: { model: rps, target: 5 }
 scenarios: [{ name: a, ${scenario} steps: [{ request: { path: /a }, ${step} }] }, { name: b, steps: [{ request: { path: /b } }] }]`;
-    return mixDigest(planOf(text));
+    return fingerprintOf(planOf(text)).mix;
   };
   const changes = ['', 'repeat: { times: 2 }', 'repeat: { times: 50 }', "if: 'iteration % 50 == 0'", "if: 'false'"];
   const digests = [...changes.map((step) => digestWith(step)), digestWith('', 'measured: false,')];

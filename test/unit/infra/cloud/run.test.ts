@@ -99,11 +99,25 @@ describe('run', () => {
     );
   });
 
-  it('uploads thresholds on a baseline as numbers', async () => {
-    writeFileSync(planFile, `${planText}thresholds: [{ metric: requests, expect: count > baseline + 100 }]\n`);
-    writeFileSync(join(folder, 'main.json'), JSON.stringify(report));
-    await start({}, { baseline: join(folder, 'main.json') }).code;
-    expect(await storage.read('my-plans', 'plan.yaml')).toContain(`"count > ${report.totals.requests + 100}"`);
+  it('uploads the limits of a baseline beside the plan, and creates nothing if it has another load', async () => {
+    const text = `${planText}thresholds: [{ metric: requests, expect: count > baseline + 100 }]\n`;
+    writeFileSync(planFile, text);
+    const baseline = join(folder, 'main.json');
+    writeFileSync(baseline, JSON.stringify(report));
+    await expect(start({}, { baseline }).code).rejects.toThrow('this run cannot be compared');
+    expect(own.record).toBeNull();
+    const regions = flags.regions.split(',');
+    const run = { ...report.run, load: '5 iterations/s', plannedDurationMs: 600_000 };
+    const [nodesThen, regionsThen] = [report.nodes, report.regions].map(([first]) =>
+      regions.map((region) => ({ ...first, region })),
+    );
+    writeFileSync(baseline, JSON.stringify({ ...report, run, nodes: nodesThen, regions: regionsThen }));
+    // The prepared result is that of the first object in the bucket.
+    const write = vi.spyOn(storage, 'write').mockResolvedValueOnce(undefined as never);
+    await start({}, { baseline }).code;
+    const [[, object, json], [, , uploaded, , , metadata]] = write.mock.calls as unknown as [string[], unknown[]];
+    expect(JSON.parse(json!)).toMatchObject({ kind: 'compared', limits: [{ limit: report.totals.requests + 100 }] });
+    expect([uploaded, metadata]).toEqual([text, { tutti: JSON.stringify({ baselineObject: object }) }]);
   });
 
   it('creates nothing for a plan with code, unless it can pass --allow-code on', async () => {

@@ -152,10 +152,11 @@ describe('upload', () => {
     expect(/^"?profile"?: .?smoke/m.test(await leader.storage.read('my-plans', 'plan.yaml'))).toBe(!isWarned);
   });
 
-  it.each<[boolean, object, string, RegExp]>([
+  it.each<[boolean | undefined, object, string, RegExp]>([
     [true, {}, 'staging', /the stack sets site/],
     [true, { var: [['site', 'https://mine.example']] }, 'mine', /^$/],
-    [false, {}, 'shop', /^warning: .*own value for the variable site/],
+    [undefined, { var: [['site', 'https://mine.example']] }, 'mine', /^$/],
+    [false, {}, 'shop', /^$/],
   ])('with uploadVariables: %s and %j, sends the load to %s', async (uploadVariables, given, host, told) => {
     const variables = { site: 'https://staging.example', unused: '1' };
     leader.storage.put(
