@@ -27,6 +27,8 @@ export interface Request {
   checkout?: Checkout;
   /** Whether nothing but the load sets it apart from the stack's previous test. */
   readonly changesLoad?: boolean;
+  /** Whether an earlier test of the stack had another rate or other regions, and so may be an unfit baseline. */
+  readonly followsOtherLoad?: boolean;
   /** Whether it was uploaded as 0.6.0 did, without any word to the nodes. */
   readonly isPlain?: boolean;
   readonly outcomes: Outcome[];
@@ -44,6 +46,9 @@ export interface Evidence {
   readonly requests: readonly Request[];
   readonly stops: readonly Stop[];
 }
+
+export const hasOtherLoad = ({ text }: Outcome): boolean =>
+  /nothing was compared, because the load (has changed|now also comes)/.test(text);
 
 const distinct = <Item>(items: readonly Item[]): Item[] => [...new Set(items)];
 
@@ -118,7 +123,7 @@ function checkOutcomes({ name, outcomes }: Request, own: readonly Hit[], records
 }
 
 function checkVerdict(
-  { name, changesLoad, isPlain }: Request,
+  { name, changesLoad, followsOtherLoad, isPlain }: Request,
   checkout: Checkout,
   outcome: Outcome,
   own: readonly Hit[],
@@ -128,6 +133,7 @@ function checkVerdict(
       outcome.isUndisturbed &&
       checkout.responseMs < limitMs &&
       !isPlain &&
+      !(followsOtherLoad && hasOtherLoad(outcome)) &&
       !(changesLoad && outcome.kind === 'applied');
     return assert.ok(!isOwed, `needless failure: ${name}: ${outcome.text}`);
   }

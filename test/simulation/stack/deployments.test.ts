@@ -12,11 +12,10 @@ import { Stack } from './test-stack.ts';
 
 const long = { tags: 'long' };
 const keys = { baseline: 'lastPassed' };
-const strict = { ...keys, strictBaseline: true };
 
-describe('in a strict stack', () => {
+describe('with lastPassed', () => {
   it('a run with a laxer threshold becomes the baseline only once it is accepted', async () => {
-    const stack = new Stack({ keys: strict });
+    const stack = new Stack({ keys });
     await stack.deploy();
     const threshold = 'metric: responseTime, expect: p50 < baseline + 700ms';
     const lax = await stack.deploy({ revision: 2, responseMs: 600, threshold });
@@ -26,7 +25,7 @@ describe('in a strict stack', () => {
   });
 
   it('a broken run with another load is no baseline, even if it is accepted', async () => {
-    const stack = new Stack({ keys: strict });
+    const stack = new Stack({ keys });
     await stack.deploy();
     stack.accept(await stack.deploy({ revision: 2, rate: 9, responseMs: 5, isBroken: true }));
     expect((await stack.deploy({ revision: 3, rate: 5, responseMs: 100, isBroken: false })).exitCode).toBe(0);
@@ -34,29 +33,30 @@ describe('in a strict stack', () => {
 });
 
 describe('the baseline', () => {
-  it('is the last test that passed with the same load, and no upload', async () => {
+  it('is the last test that passed, and no upload', async () => {
     const stack = new Stack({ keys });
     expect((await stack.deploy()).summary).toMatch(/^Passed: 1 of 2 thresholds passed, 1 skipped \(revision-1, run-/);
-    expect((await stack.deploy({ revision: 2, responseMs: 140 })).summary).toContain('2 of 2 thresholds passed');
+    expect((await stack.deploy({ revision: 2, responseMs: 140 })).summary).toContain('4 of 4 thresholds passed');
     expect((await stack.deploy({ revision: 3, responseMs: 300 })).exitCode).toBe(99);
     await stack.upload();
-    expect((await stack.deploy({ revision: 4, rate: 9 })).printed).toContain('no test of this stack has passed');
+    expect((await stack.deploy({ revision: 4, rate: 9 })).summary).toMatch(/^Failed: .*the load has changed/);
     const fifth = await stack.deploy({ revision: 5, rate: 5, responseMs: 200 });
     expect([fifth.exitCode, fifth.printed]).toEqual([0, expect.stringContaining('the baseline is revision-2')]);
   });
 
-  it('sets no limit for a region that was removed since', long, async () => {
-    const stack = new Stack({ keys, regions: 4, each: 'region' });
+  it('sets no limit for a region whose removal was accepted', long, async () => {
+    const stack = new Stack({ keys, regions: 4 });
     await stack.deploy();
     stack.kill('n3');
-    expect((await stack.deploy({ revision: 2, regions: 3 })).summary).toMatch(/^Passed: 4 of 4 thresholds/);
+    stack.accept(await stack.deploy({ revision: 2, regions: 3 }));
+    expect((await stack.deploy({ revision: 3 })).summary).toMatch(/^Passed: 4 of 4 thresholds/);
   });
 
   it('is no run that lasted into the next deployment', long, async () => {
     const stack = new Stack({ keys, seconds: 20 });
     (await stack.begin()).cancel();
-    await stack.deploy({ revision: 2, responseMs: 500, rate: 6 });
-    expect((await stack.deploy({ revision: 3, rate: 5 })).printed).toContain('no test of this stack has passed');
+    expect((await stack.deploy({ revision: 2, responseMs: 500, rate: 6 })).exitCode).toBe(0);
+    expect((await stack.deploy({ revision: 3, rate: 5 })).summary).toContain('from 6 iterations/s to 5');
   });
 
   it('is no run that measured a revision whose update failed, nor does that run pass a rollback', long, async () => {
@@ -100,7 +100,7 @@ it('a region, the new keys, a preview and a reload keep the outcome of a test', 
   expect((await stack.deploy(changes, { preview: true })).summary).toBe(summary);
   expect(await stack.deploy()).toMatchObject({
     summary,
-    printed: expect.stringContaining('before the stack had us-west1, tutti:baseline') as unknown,
+    printed: expect.stringContaining('before the stack had us-west1, this value of tutti:baseline') as unknown,
   });
   await stack.pass(20_000);
   expect(stack.records().map(({ state, label }) => [state, label])).toEqual([
@@ -129,20 +129,6 @@ it('waits out an earlier run of any length, and shows only the figures of its ow
     expect.stringMatching(/^\d+ s left, [\d.]+\/s, p95 \S+ ms, 0 failed, to stop: echo stop \|.*Ctrl-C$/),
   );
 });
-
-it.for(['an upload', 'an update'])(
-  '%s changes the load of a test with a baseline, which then is no pass',
-  long,
-  async (by) => {
-    const stack = new Stack({ keys, seconds: 30 });
-    await stack.deploy();
-    const update = await stack.begin({ revision: 2 });
-    if (by === 'an upload') await stack.upload({ rate: 20 });
-    else expect(await stack.deploy({ rate: 20 })).toMatchObject({ verdict: 'applied', exitCode: 1, reports: [] });
-    expect(await stack.end(update)).toMatchObject({ verdict: 'valid', exitCode: 1 });
-    expect([stack.runs, stack.hits.length > 500]).toEqual([2, true]);
-  },
-);
 
 describe('a node that does not come', () => {
   it('delays a test for five minutes, fails it by its region, and tops the result of an upload', long, async () => {
@@ -187,15 +173,6 @@ describe('a node that does not come', () => {
   });
 });
 
-it('without uploadVariables, an upload keeps its values, and its record says so', async () => {
-  const stack = new Stack({ keys: { uploadVariables: false } });
-  await stack.deploy();
-  await stack.upload();
-  const warnings = stack.records().flatMap((record) => (record.state === 'started' ? String(record.warnings) : []));
-  expect(warnings.map((text) => text.includes('own value for the variable site'))).toEqual([false, true]);
-  expect(stack.hits.at(-1)!.site).toBe('production');
-});
-
 it('uploads a test once, even if the response to the upload is lost', async () => {
   const stack = new Stack();
   const { write } = stack.storage;
@@ -237,9 +214,9 @@ it('a test waits for a run that a client submits just before its start', long, a
 
 describe('a large stack', { tags: 'soak' }, () => {
   it('tests from all of 30 regions that were added late, and fails without one of them', async () => {
-    const stack = new Stack({ keys, rate: 60, each: 'region' });
+    const stack = new Stack({ keys, rate: 60 });
     await stack.deploy();
-    expect((await stack.deploy({ revision: 2, regions: 30 }, { bootMs: 60_000 })).exitCode).toBe(0);
+    stack.accept(await stack.deploy({ revision: 2, regions: 30 }, { bootMs: 60_000 }));
     expect(new Set(stack.hits.map(({ region }) => region)).size).toBe(30);
     expect((await stack.deploy({ revision: 3 })).summary).toMatch(/^Passed: 31 of 31 thresholds/);
     stack.kill('n29');

@@ -1,4 +1,4 @@
-// The manual's rules for a strict baseline, for the histories of revisions.ts. It knows only what the service really did.
+// The manual's rules for a baseline, for the histories of revisions.ts. It knows only what the service really did.
 import type { Checkout } from './stack.ts';
 
 export interface ExpectedPass {
@@ -42,7 +42,7 @@ export class ExpectedGate {
       passes.filter(({ checkout, run }) => this.#hasResult(run) && checkout.rate === rate);
     const at = this.#tests.findLastIndex((test) => test.revision === revision && test.pass !== undefined);
     const pass = this.#tests[at]?.pass;
-    if (this.#isRecent && pass !== undefined && this.#tests.slice(at).some((test) => test.revision !== revision)) {
+    if (pass !== undefined && this.#tests.slice(at).some((test) => test.revision !== revision)) {
       const then = usable(pass.had).length > 0 ? usable(pass.had) : usable(pass.lacksRegion ? [] : [pass]);
       if (then.length > 0) return expectation('rollback', then, pass.line);
     }

@@ -3,13 +3,14 @@ import { expect, it, vi } from 'vitest';
 import { buckets } from './buckets.ts';
 import { Stack } from './test-stack.ts';
 
-const lenient = { baseline: 'lastPassed' };
-const keys = { ...lenient, strictBaseline: true };
+const keys = { baseline: 'lastPassed' };
 
-it('without strictBaseline, a broken run is no baseline either, and a slow one can be accepted', async () => {
-  const stack = new Stack({ keys: lenient, responseMs: 300 });
+it('a broken run is no baseline, and a slow one can be accepted', async () => {
+  const stack = new Stack({ keys, responseMs: 300 });
   await stack.deploy();
-  expect((await stack.deploy({ revision: 2, responseMs: 5, isBroken: true })).printed).toContain('does not replace');
+  expect((await stack.deploy({ revision: 2, responseMs: 5, isBroken: true })).printed).toContain(
+    'does not become the baseline',
+  );
   expect((await stack.deploy({ revision: 1, responseMs: 300, isBroken: false })).exitCode).toBe(0);
   const slow = await stack.deploy({ revision: 3, responseMs: 600 });
   stack.storage.put(buckets.config, 'plan.yaml.accepted/run-typo', '');
@@ -19,12 +20,19 @@ it('without strictBaseline, a broken run is no baseline either, and a slow one c
   expect((await stack.deploy({ revision: 4 })).exitCode).toBe(0);
 });
 
-it('a stack that gains strictBaseline starts from the last pass with its load', async () => {
-  const stack = new Stack({ keys: lenient });
+it('says that a broken run is no baseline, although it is accepted', async () => {
+  const stack = new Stack({ keys });
   await stack.deploy();
-  await stack.deploy({ revision: 2, rate: 9, responseMs: 600 });
-  expect([(await stack.deploy({ keys })).exitCode, stack.runs]).toEqual([0, 2]);
-  expect((await stack.deploy({ revision: 3, rate: 5 })).printed).toMatch(/the baseline is revision-1[^]*exit code 99/);
+  stack.accept(await stack.deploy({ revision: 2, rate: 9, isBroken: true }));
+  expect((await stack.deploy()).printed).toMatch(/^Accepted on [^]*does not become the baseline, because far more/m);
+});
+
+it('a stack that gains a threshold on the baseline starts from the last pass with its load', async () => {
+  const stack = new Stack({ threshold: 'metric: failedRequests, expect: share < 1%' });
+  await stack.deploy();
+  expect((await stack.deploy({ revision: 2, rate: 9, responseMs: 600 })).printed).not.toContain('baseline');
+  const gated = await stack.deploy({ revision: 3, rate: 5, threshold: undefined });
+  expect(gated.printed).toMatch(/the baseline is revision-1[^]*exit code 99/);
   expect((await stack.deploy({ revision: 4, rate: 9 })).summary).toContain('the load has changed');
 });
 
@@ -37,8 +45,8 @@ it('a plan without a threshold on the baseline says so, and sets only the first 
 });
 
 it.for([
-  [{ regions: 4, each: 'region' }, 'now also comes from us-west1'],
-  [{ threshold: 'metric: responseTime, outcome: failed, expect: p50 < baseline + 1%' }, 'compared nothing'],
+  [{ regions: 4 }, 'now also comes from us-west1'],
+  [{ threshold: 'metric: responseTime, outcome: failed, expect: p50 < baseline + 1%' }, 'has no limit'],
   [{ threshold: 'metric: requests, expect: count >= baseline', seconds: 9 }, 'compares a count'],
   [{ thinkTime: '1s' }, 'pauses have changed'],
 ] as const)('%j fails until it is accepted, also for tutti cloud result', async ([changes, reason]) => {
@@ -51,25 +59,27 @@ it.for([
   expect([await stack.follow(), (await stack.deploy()).exitCode, stack.runs]).toEqual([0, 0, 2]);
 });
 
-it('a test does not pass because a checkout without the keys has started it first', async () => {
+it('a test does not pass because a checkout without the key has started it first', async () => {
   const stack = new Stack({ keys });
   await stack.deploy();
   await stack.deploy({ revision: 2, responseMs: 600, keys: {} });
-  expect((await stack.deploy({ keys })).summary).toMatch(/^Failed: an update without a strict baseline/);
-  expect(await stack.follow()).toBe(99);
+  expect([(await stack.deploy({ keys })).exitCode, await stack.follow(), stack.runs]).toEqual([99, 99, 2]);
 });
 
-it.for([{ keys: {} }, { keys: lenient, seconds: 5 }])(
-  'a stack is strict from the update that brings the key, even if the next test is %j',
-  async (stale) => {
-    const stack = new Stack({ keys: lenient });
-    await stack.deploy();
-    await stack.deploy({ keys });
-    await stack.deploy({ revision: 2, responseMs: 600, ...stale });
-    expect((await stack.deploy({ keys })).summary).toMatch(/^Failed: an update without a strict baseline/);
-    expect((await stack.deploy({ revision: 3 })).printed).toMatch(/the baseline is revision-1[^]*exit code 99/);
-  },
-);
+it('a pass without the threshold on the baseline does not replace the baseline', async () => {
+  const stack = new Stack();
+  await stack.deploy();
+  const threshold = 'metric: failedRequests, expect: share < 1%';
+  expect((await stack.deploy({ revision: 2, responseMs: 600, threshold })).exitCode).toBe(0);
+  const { printed } = await stack.deploy({ revision: 3, threshold: undefined });
+  expect(printed).toMatch(/the baseline is revision-1[^]*exit code 99/);
+});
+
+it('strictBaseline changes nothing, also in a stack without a baseline', async () => {
+  const stack = new Stack({ keys: { strictBaseline: true }, threshold: 'metric: failedRequests, expect: share < 1%' });
+  const { exitCode, printed } = await stack.deploy();
+  expect([exitCode, printed]).toEqual([0, expect.not.stringMatching(/baseline/i)]);
+});
 
 it('a run that a region has left early fails until it is accepted', async () => {
   const stack = new Stack({ keys, seconds: 40 });

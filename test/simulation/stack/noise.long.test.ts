@@ -11,12 +11,12 @@ const text = blocksOf(readme.slice(readme.indexOf('## Write a plan')))[0]!.text.
   'http://127.0.0.1:18080',
   'https://staging.example',
 );
-const keys = { baseline: 'recent', variables: {} };
+const keys = { variables: {} };
 const roundTripMs: Readonly<Record<string, number>> = { n0: 5, n1: 100, n2: 150 };
 
 /** Each step takes `responseMs` percent of a log-normal time with this median and spread, plus the region's round trip. */
 function stackWith(random: Random, steps: readonly (readonly [medianMs: number, spread: number])[]): Stack {
-  const stack = new Stack({ keys, text });
+  const stack = new Stack({ keys, text, namesRevision: true });
   const { target } = stack.sim;
   const { respond } = target;
   target.laterStepMs = ({ slot }, step) => {

@@ -4,7 +4,7 @@ import { buckets } from './buckets.ts';
 import { Stack } from './test-stack.ts';
 
 const keys = { baseline: 'recent' };
-const older = { baseline: 'lastPassed', strictBaseline: true };
+const older = { baseline: 'lastPassed', strictBaseline: true } as const;
 
 /** Deploys one revision for each of these response times, numbered from `first`. */
 async function deployAll(stack: Stack, timesMs: readonly number[], first = 1) {
@@ -35,7 +35,10 @@ it('a stack with the older keys changes over without a run, and keeps its passes
   for (const revision of ['revision-2', 'trigger-2']) {
     await stack.deploy({ responseMs: 700, keys: { ...keys, revision: `before ${revision}` } });
     const back = await stack.deploy({ responseMs: 160, keys: { ...keys, revision } });
-    expect([back.exitCode, back.printed]).toEqual([99, expect.stringMatching(/time: the baseline is revision-1 /)]);
+    expect([back.exitCode, back.printed]).toEqual([
+      99,
+      expect.stringMatching(/that time\nthe baseline is revision-1 /),
+    ]);
   }
 });
 
@@ -133,18 +136,14 @@ it('an update that fails as not compared has one outcome and one next step', asy
   expect((await stack.deploy()).printed).toMatch(/^ACCEPTED ON /m);
 });
 
-it('an added region fails a strict stack until it is accepted, and others warn of it', async () => {
-  const [strict, lenient] = [new Stack({ keys }), new Stack({ keys: { baseline: 'lastPassed' } })];
-  for (const stack of [strict, lenient]) {
-    await stack.deploy();
-    await stack.deploy({ regions: 4 });
-  }
-  const [failed, warned] = [await strict.deploy({ revision: 2 }), await lenient.deploy({ revision: 2 })];
-  expect([failed.exitCode, warned.exitCode]).toEqual([99, 0]);
-  for (const { printed } of [failed, warned]) expect(printed).toContain('the load now also comes from us-west1, so');
-  strict.accept(failed);
-  for (const stack of [strict, lenient])
-    expect((await stack.deploy({ revision: 3 })).printed).not.toMatch(/comes from|exit code/);
+it('an added region fails until it is accepted', async () => {
+  const stack = new Stack({ keys });
+  await stack.deploy();
+  await stack.deploy({ regions: 4 });
+  const failed = await stack.deploy({ revision: 2 });
+  expect([failed.exitCode, failed.printed]).toEqual([99, expect.stringContaining('also comes from us-west1, so')]);
+  stack.accept(failed);
+  expect((await stack.deploy({ revision: 3 })).printed).not.toMatch(/comes from|exit code/);
 });
 
 it('says what an acceptance of an older run does', async () => {

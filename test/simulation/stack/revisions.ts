@@ -11,13 +11,10 @@ import type { Hit } from './nodes.ts';
 import { type Checkout, limitMs, SimulatedStack, type UpOptions } from './stack.ts';
 
 const { config } = parse(readFileSync(new URL('../../../infra/sample-stack.yaml', import.meta.url), 'utf8')) as {
-  readonly config: { readonly 'tutti:baseline': string };
+  readonly config: { readonly 'tutti:baseline'?: string };
 };
-/** The settings of the README's stack, and those that it had in 0.8.0. */
-const [readmeKeys, olderKeys] = [
-  { baseline: config['tutti:baseline'] },
-  { baseline: 'lastPassed', strictBaseline: true },
-];
+/** The settings of the README's stack, and those for a baseline of one run. */
+const [readmeKeys, olderKeys] = [{ baseline: config['tutti:baseline'] }, { baseline: 'lastPassed' }];
 /** That of `planText`. */
 const margin = 1.5;
 /** Each is within the margin of its neighbours, and well outside the margin of all others. */
@@ -57,7 +54,7 @@ class Pipeline {
     this.stack = new SimulatedStack(seed);
     this.#random = new Random(seed, 'revisions');
     this.#keys = seed % 4 === 0 ? olderKeys : readmeKeys;
-    this.#gate = new ExpectedGate(this.#keys.baseline === 'recent', (run) => this.#hasResult(run));
+    this.#gate = new ExpectedGate(this.#keys === readmeKeys, (run) => this.#hasResult(run));
     this.#expected = this.#gate.expect(this.stack.checkout);
   }
 
@@ -71,6 +68,7 @@ class Pipeline {
     const changes: Partial<Checkout> = {
       revision,
       keys: this.#keys,
+      namesRevision: true,
       responseMs: this.#drawResponseMs(revision),
       rate,
       seconds: losesNode ? 60 : random.pick([8, 8, 9, 12]),
@@ -149,7 +147,7 @@ class Pipeline {
     if (accepts) this.#accept(record!);
     // The next revision must see an acceptance even if no update has.
     if (this.#random.chance(0.6)) await this.#expectOld(accepts ? 0 : told.exitCode);
-    const lacksRegion = isSound && this.#lacksRegion(told);
+    const lacksRegion = isSound && !checkout.isBroken && this.#lacksRegion(told);
     if (accepts || (isSound && !checkout.isBroken))
       this.#gate.notePass({ checkout, run: runOf(told), lacksRegion }, expected, accepts);
     return accepts ? { ...told, exitCode: 0 } : told;
@@ -241,13 +239,14 @@ class Pipeline {
     return [...this.stack.storage.objects.keys()].some((name) => name.endsWith(`${run}.json`));
   }
 
-  /** A colleague's stack file lacks the trigger and some keys. Then the pipeline's job is repeated. */
+  /** A colleague's checkout lacks the revision and the threshold on the baseline. Then the pipeline's job is repeated. */
   async #updateFromOtherCheckout(): Promise<void> {
     const baseline = this.#random.pick([undefined, 'lastPassed']);
-    await this.#up({ keys: { triggers: undefined, label: undefined, baseline } });
+    const threshold = 'metric: responseTime, expect: p99 < 9s';
+    await this.#up({ keys: { revision: undefined, baseline }, threshold });
     this.#gate.noteTest(null);
     this.events.push('other checkout');
-    await this.#judge(await this.#test({ keys: this.#keys }));
+    await this.#judge(await this.#test({ keys: this.#keys, threshold: undefined }));
   }
 
   /** Runs an update that must start a test. A pass promotes its image. */

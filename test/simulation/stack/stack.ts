@@ -2,7 +2,6 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { CloudContext } from '../../../infra/src/cloud/command.ts';
-import { hasStrictBaseline } from '../../../infra/src/config/gate.ts';
 import type { StackConfig } from '../../../infra/src/config/schema.ts';
 import type { TestOutcome } from '../../../infra/src/describe-stack.ts';
 import type { StackOutputs } from '../../../infra/src/outputs.ts';
@@ -11,7 +10,7 @@ import type { WaitStatus } from '../../../infra/src/plain-up/display.ts';
 import { updateHooks } from '../../../infra/src/plain-up/hooks.ts';
 import { checkCloudPlan, type DeployedPlan, overridesOf, provisionsOf } from '../../../infra/src/plan-file.ts';
 import { planCluster } from '../../../infra/src/plan/cluster-plan.ts';
-import { identityMetadata, type RequestPlace } from '../../../infra/src/plan/test-request.ts';
+import { identityMetadata, requestObject, type RequestPlace } from '../../../infra/src/plan/test-request.ts';
 import { settingsOf } from '../../../infra/src/program.ts';
 import { identityOf } from '../../../infra/src/plain-up/start-test.ts';
 import { sleep } from '../../../node/src/lib/clock.ts';
@@ -30,7 +29,7 @@ export interface PlanChoice {
   /** The only row of pages.csv. */
   readonly page: string;
   /** Splits the threshold on the baseline. */
-  readonly each?: 'region';
+  readonly each?: 'region' | 'step' | undefined;
   readonly thinkTime?: string;
   readonly allowLost?: string | undefined;
   /** Replaces the threshold on the baseline. */
@@ -70,6 +69,8 @@ export interface Checkout extends PlanChoice {
   /** Whether at least half of its responses are errors. */
   readonly isBroken?: boolean;
   readonly regions: number;
+  /** Whether it has tutti:revision instead of a trigger and a label. Default: if its baseline is `recent`. */
+  readonly namesRevision?: boolean;
   readonly keys: Partial<StackConfig>;
 }
 
@@ -138,8 +139,15 @@ export class SimulatedStack extends StackNodes {
       return { ...stackOutputs.nodes[0]!, id, instance, role, region: allRegions[at]! };
     });
     const idleMinutes = this.machines.hasWaker ? 1 : null;
-    const strictBaseline = hasStrictBaseline({ ...defaults, ...this.checkout.keys });
-    return { ...stackOutputs, strictBaseline, plan: planUrl, results: `gs://${buckets.results}`, nodes, idleMinutes };
+    return { ...stackOutputs, plan: planUrl, results: `gs://${buckets.results}`, nodes, idleMinutes };
+  }
+
+  /** Gives Pulumi's state the request that an earlier release has left in the bucket. */
+  async adoptRequest(): Promise<void> {
+    const { cacheControl, generation, metadata } = (await this.storage.versions(buckets.config, requestObject)).at(-1)!;
+    const text = await this.storage.read(buckets.config, requestObject);
+    const inputs = JSON.stringify([requestObject, text, metadata, cacheControl]);
+    this.#state.set('plan', { object: requestObject, inputs, generation });
   }
 
   /** Starts a command on a user's machine. */
@@ -185,7 +193,7 @@ export class SimulatedStack extends StackNodes {
       votingRegions: 3,
       variables: { site: 'https://staging.example' },
       uploadVariables: true,
-      ...(checkout.keys.baseline === 'recent'
+      ...((checkout.namesRevision ?? checkout.keys.baseline === 'recent')
         ? { revision: `revision-${checkout.revision}` }
         : { triggers: [`trigger-${checkout.revision}`], label: `revision-${checkout.revision}` }),
       wait: true,
@@ -239,7 +247,7 @@ export class SimulatedStack extends StackNodes {
     options: UpOptions,
     metadata = {},
   ): void {
-    const inputs = JSON.stringify([object, text, metadata, cacheControl]);
+    const inputs = JSON.stringify([object, text, metadata, cacheControl ?? 'no-store']);
     const known = this.#state.get(resource);
     const live = this.storage.objects.get(`${buckets.config}/${object}`);
     const hasDrifted =

@@ -50,14 +50,23 @@ it.for(['upload', 'up'])(
       await settled(sim, uploadAndWake(context, stack.outputs(), deployed, []).catch(String), 900_000);
       return lines.join('\n');
     };
-    const runWithout = (method: 'write' | 'writeFile'): Promise<string> => {
-      const broken = vi.spyOn(storage, method).mockRejectedValue(new GoogleFailure('permanent', 'no access'));
+    const { write } = storage;
+    const refuse = (): Promise<never> => Promise.reject(new GoogleFailure('permanent', 'no access'));
+    const runWithout = (object: RegExp): Promise<string> => {
+      const broken = vi
+        .spyOn(storage, 'write')
+        .mockImplementation((...given) => (object.test(given[1]) ? refuse() : write(...given)));
       return run().finally(() => broken.mockRestore());
     };
 
-    expect(await runWithout('writeFile')).not.toContain('restart');
+    const withoutFiles = vi.spyOn(storage, 'writeFile').mockImplementation(refuse);
+    expect(await run()).not.toContain('restart');
+    withoutFiles.mockRestore();
     expect(machines.asked).toEqual({ stop: 0, start: 0 });
-    expect(await runWithout('write')).toMatch(/warning: .* leaves \S+, \S+, \S+ stopped; .*repeat this command/);
+    const printed = await runWithout(/^plan\.yaml$/);
+    // An update tries its upload three times.
+    expect(printed.split('the baseline is').length - 1).toBe(command === 'up' ? 1 : 0);
+    expect(printed).toMatch(/warning: .* leaves \S+, \S+, \S+ stopped; .*repeat this command/);
     expect(machines.asked).toEqual({ stop: 3, start: 0 });
     await run();
     expect(machines.asked).toEqual({ stop: 3, start: 3 });

@@ -45,21 +45,26 @@ export const undoneAtNight: Faults = {
   'restart-cuts-run-off': fault(/cut off/, `${wake}/time-limit.ts`, 'await whyBusy(machines)', 'null'),
 };
 
-const judge = 'infra/src/gate/judge-test.ts';
+const rule = 'node/src/load/judge/baseline';
 const past = 'infra/src/gate/past-tests.ts';
 
 /** The faults of the comparison with a baseline, which the histories of revisions find. */
 export const undoneInGate: Faults = {
-  'uncompared-test-passes': fault(/false pass/, judge, 'if (reason !== null) return', 'if (false) return'),
+  'uncompared-test-passes': fault(/false pass/, `${rule}/comparison.ts`, 'failure !== null &&', 'false &&'),
   'plain-up-sets-baseline': fault(/false pass|wrong baseline/, past, 'isAccepted || !isSinceStrict(version)', 'true'),
-  'broken-run-sets-baseline': fault(/needless failure|wrong baseline/, past, 'isBroken(report, version)', 'false'),
+  'broken-run-sets-baseline': fault(/needless failure|wrong baseline/, past, 'isBroken(report)', 'false'),
   'last-run-is-baseline': fault(
     /needless failure|false pass/,
-    'node/src/load/judge/thresholds/margin.ts',
+    `${rule}/margin.ts`,
     'reports.map(',
     'reports.slice(0, 1).map(',
   ),
-  'median-ignores-acceptance': fault(/needless failure|wrong baseline/, past, 'pass.isAccepted || passes', 'passes'),
+  'median-ignores-acceptance': fault(
+    /needless failure|wrong baseline/,
+    `${rule}/passes.ts`,
+    'pass.isAccepted || chosen',
+    'chosen',
+  ),
   'rollback-is-forgotten': fault(/false pass|wrong baseline/, past, 'if (returnedTo < 0)', 'if (true)'),
   'absent-region-sets-baseline': fault(/wrong baseline/, past, 'absenceIn(report) === null', 'true'),
   'failed-rollout-is-promoted': fault(
@@ -70,7 +75,7 @@ export const undoneInGate: Faults = {
   ),
   'failed-threshold-hides-lost-node': fault(
     /a lost node/,
-    judge,
+    `${rule}/comparison.ts`,
     'exitCodeOf({ ...report, thresholds, responseChanges: [] })',
     'thresholds.every(({ passed }) => passed) ? 0 : 99',
   ),
@@ -98,10 +103,16 @@ export const undoneFixes: Faults = {
     edits: [startsAtOnce, [deviation, 'silent.length === 0', 'true']],
   },
   'late-region-fails': { foundAs: /needless failure/, edits: [startsAtOnce] },
-  'changed-load-passes': { foundAs: /false pass/, edits: [[deviation, 'report.loadChanges.length > 0', 'false']] },
+  'changed-load-passes': {
+    foundAs: /false pass/,
+    edits: [
+      [deviation, 'report.loadChanges.length > 0', 'false'],
+      [`${rule}/comparison.ts`, 'report.loadChanges.length > 0', 'false'],
+    ],
+  },
   'upload-forgets-variables': {
     foundAs: /did not go to staging/,
-    edits: [['node/src/server/plan-source/with-files.ts', 'if (!uploadVariables)', 'if (true)']],
+    edits: [['node/src/server/plan-source/with-files.ts', 'uploadVariables === false', 'true']],
   },
   'refresh-starts-load': {
     foundAs: /started again/,

@@ -9,7 +9,7 @@ import { settled, simulatedClient } from '../cluster-run/simulated-client.ts';
 import { planText as simplePlan } from '../cluster-run/simulated-cluster.ts';
 import type { Random } from '../world/random.ts';
 import { buckets, planUrl } from './buckets.ts';
-import type { Request } from './checks.ts';
+import { hasOtherLoad, type Request } from './checks.ts';
 import { type Checkout, planText, type SimulatedStack, type UpOptions } from './stack.ts';
 
 /** Runs the commands of a history, and notes what each has asked for and what it was told. */
@@ -68,7 +68,13 @@ export class Users {
         const before = this.#test?.request;
         const isPlain = options.asReleased === true || (before?.isPlain === true && identity === this.#test?.identity);
         const changesLoad = before?.checkout?.revision === checkout.revision;
-        const request = this.#request('test', { site: 'staging', changesLoad, isPlain, checkout });
+        const followsOtherLoad = this.requests.some(
+          ({ checkout: other }) => other && (other.rate !== checkout.rate || other.regions !== checkout.regions),
+        );
+        // An earlier acceptance would give that test a second outcome.
+        const run = before?.outcomes.find(hasOtherLoad)?.run;
+        if (run !== undefined) stack.storage.put(buckets.config, `plan.yaml.accepted/${run}`, '');
+        const request = this.#request('test', { site: 'staging', changesLoad, followsOtherLoad, isPlain, checkout });
         this.#test = { identity, request, disturbances: this.disturbances };
       }
       asked = this.#test.request;
