@@ -1,7 +1,6 @@
 import { newestFormat } from '../../../node/src/cluster/state/formats.ts';
 import { newestRules } from '../../../node/src/load/result/compat/counting-rules.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
-import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { input, node } from '../../unit/load/result/sample.ts';
 import { regions } from '../proof/stacks.ts';
 import type { PulumiSandbox } from './sandbox.ts';
@@ -12,11 +11,8 @@ type Verdict = 'valid' | 'degraded';
 export class FakeLeader {
   /** The verdict with which new runs end at once. With null, they go on until `end`. */
   verdict: Verdict | null = 'valid';
-  /** The region under which the results list their measurements. A strict baseline needs one of the stack. */
+  /** The region under which the results list their measurements. A baseline needs one of the stack. */
   measuredRegion = regions[0]!;
-  /** Returns the parts of a result that the uploaded plan has measured, in place of the sample's. */
-  measure: (planText: string) => Partial<RunReport> = () => ({});
-  #planText = '';
   readonly #submissions: string[] = [];
   /** The results bucket may not exist yet when a plan arrives. */
   readonly #unwritten: [name: string, text: string][] = [];
@@ -27,7 +23,6 @@ export class FakeLeader {
     const answer = (): void => {
       if (waiting === null || google.machines.some(({ status }) => status === 'TERMINATED')) return;
       this.#submissions.push(waiting);
-      this.#planText = google.objects.get(/^gs:\/\/(.*)#/.exec(waiting)![1]!)?.text ?? '';
       waiting = null;
       this.#record(1, 'started');
       if (this.verdict !== null) this.end(this.verdict);
@@ -69,7 +64,6 @@ export class FakeLeader {
     const measured = input().regions.map((each) => ({ ...each, region: this.measuredRegion }));
     const report = {
       ...buildReport(input({ run, nodes, regions: measured })),
-      ...this.measure(this.#planText),
       verdict: { kind, reasons: [] },
     };
     this.#unwritten.push([

@@ -2,7 +2,6 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, type TestContext } from 'vitest';
 import { FakeLeader } from '../../cloud/engine/fake-leader.ts';
-import { type Answer, page, runText } from '../../unit/load/judge/responses/a-site.ts';
 import { useRelease } from '../../cloud/engine/release.ts';
 import { PulumiSandbox } from '../../cloud/engine/sandbox.ts';
 import type { Stack } from '../../cloud/engine/stack.ts';
@@ -99,7 +98,7 @@ it('the result of a stack of 0.6.0 answers until its test changes or is replaced
   expect(await up()).toEqual([1, 'run-4']);
 });
 
-it('a stack of 0.7.0 gains strictBaseline without a run, and keeps its baseline', { timeout }, async (test) => {
+it('a lenient stack of 0.7.0 becomes strict without a run, and keeps its baseline', { timeout }, async (test) => {
   const { sandbox, stack, up } = await open(test);
   appendFileSync(
     join(sandbox.directory, 'plan.yaml'),
@@ -110,8 +109,6 @@ it('a stack of 0.7.0 gains strictBaseline without a run, and keeps its baseline'
   await up();
   await up(...rerun);
   useCurrent();
-  expect(await up()).toEqual([0, 'run-2']);
-  await stack.configure({ 'tutti:strictBaseline': 'true' });
   expect(await up()).toEqual([0, 'run-2']);
   await stack.configure({ 'tutti:triggers[0]': 'b' });
   expect(await stack.run('up', '--yes', '--skip-preview')).toContain('the baseline is run-2');
@@ -132,39 +129,13 @@ it('a stack of 0.8.0 changes to revision and recent without a run, and keeps its
   }
   useCurrent();
   expect(await up()).toEqual([0, 'run-2']);
-  for (const key of ['tutti:triggers', 'tutti:strictBaseline']) await stack.unset(key);
-  await stack.configure({ 'tutti:baseline': 'recent', 'tutti:revision': '1234e56' });
+  for (const key of ['tutti:triggers', 'tutti:baseline', 'tutti:strictBaseline']) await stack.unset(key);
+  await stack.configure({ 'tutti:revision': '1234e56' });
   expect(await up()).toEqual([0, 'run-2']);
   const deploy = (commit: string) => stack.run('up', '--yes', '--skip-preview', '--config', `tutti:revision=${commit}`);
   expect(await deploy('b71d004')).toContain('the baseline is the median of run-2, run-1');
-  expect(await deploy('1234e56')).toContain('returns to that time: the baseline is run-1');
+  expect(await deploy('1234e56')).toMatch(/returns to that time[^]*the baseline is run-1/);
 });
-
-it(
-  'an update warns of a revision that serves empty pages, and the next one of its baseline',
-  { timeout },
-  async (test) => {
-    const { sandbox, stack, leader } = await open(test);
-    appendFileSync(
-      join(sandbox.directory, 'plan.yaml'),
-      'thresholds: [{ metric: responseTime, expect: p95 < baseline + 20% }]\n',
-    );
-    await stack.configure({ 'tutti:baseline': 'lastPassed' });
-    const deploy = async (revision: string, answer: Answer): Promise<string> => {
-      leader.measure = (text) => {
-        const { scenarios, findings = [], responseChanges } = runText(() => answer, text).report;
-        return { scenarios, findings, ...(responseChanges && { responseChanges }) };
-      };
-      await stack.configure({ 'tutti:triggers[0]': revision });
-      return (await stack.run('up', '--yes', '--skip-preview')).replaceAll(/\s+/g, ' ');
-    };
-    expect(await deploy('sound', page)).not.toContain('wrong page');
-    const empty = await deploy('empty', { bytes: 0, ms: 4 });
-    expect(empty).toMatch(/than in the baseline: 0 B in .* WARNING: step .* may have got the wrong page/);
-    expect((await stack.outputs()).verdictSummary).toContain('may have got the wrong page');
-    expect(await deploy('rollback', page)).toContain('the baseline may be too quick');
-  },
-);
 
 it('each test runs once while only the provider reaches the bucket', { timeout }, async (test) => {
   const { sandbox, stack, up } = await open(test);

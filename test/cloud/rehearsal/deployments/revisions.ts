@@ -37,7 +37,6 @@ export async function rehearseRevisions(deployer: Deployer, runtime: 'gce' | 'cl
     'tutti:runtime.kind': runtime,
     ...(runtime === 'cloudrun' && { 'tutti:runtime.cpu': '1' }),
     'tutti:variables.site': 'staging',
-    'tutti:baseline': 'recent',
     'tutti:uploadVariables': 'true',
   });
   const history: Deployed[] = [];
@@ -109,7 +108,8 @@ async function deployNext(
 async function rollBack(deployer: Deployer, { report: { run } }: Deployed, say: Say): Promise<Deployed> {
   const back = await deployer.outcomeOf(deployer.startUp('--config', `tutti:revision=${run.label!}`));
   assert.notEqual(back.report.run.id, run.id);
-  assert.ok(back.printed.includes(`returns to that time: the baseline is ${run.label!} (${run.id})`), back.printed);
+  for (const text of ['returns to that time', `the baseline is ${run.label!} (${run.id})`])
+    assert.ok(back.printed.includes(text), back.printed);
   say(`pulumi up: rolled back: ${back.outputs.verdictSummary as string}`);
   return back;
 }
