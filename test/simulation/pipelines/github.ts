@@ -86,7 +86,7 @@ export class GitHub implements Platform {
     const fill = (text: string): string =>
       text.replace(/\$\{\{(.*?)\}\}/g, (_, expression: string) => evaluate(expression, contexts, functions));
     const fillAll = (all: Variables = {}): Variables =>
-      Object.fromEntries(Object.entries(all).map(([name, text]) => [name, fill(String(text))]));
+      Object.fromEntries(Object.entries(all).map(([name, text]) => [name, fill(text)]));
     contexts.env = fillAll({ ...this.#workflow.env, ...job.env });
     let [code, log, artifacts]: [number | null, string, Files] = [0, '', {}];
     for (const step of job.steps) {
