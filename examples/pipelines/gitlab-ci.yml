@@ -77,7 +77,7 @@ load-test:
       if [ -n "$accept" ]; then echo "$CI_PIPELINE_ID" > accepted; fi
       cp ../result.json latest.json
       # A pass that does not join the baseline must not push out one that does.
-      if grep -qE '"lacksThreshold": true|"kind": "unused"|does not become the baseline' latest.json; then exit 0; fi
+      if ! grep -q '"joins": true' latest.json; then exit 0; fi
       cp latest.json "pass-$(date +%s%N).json"
       printf '%s\n' pass-*.json | head -n -10 | xargs rm -f
   artifacts:

@@ -77,7 +77,7 @@ export async function baselineAmong(
 }
 
 /** A result of 0.9.0 may have exit code 0 despite failures or wrong pages. */
-const joinsBaseline = (report: RunReport): boolean =>
+export const joinsBaseline = (report: RunReport): boolean =>
   exitCodeOf(report) === exitCodes.ok &&
   report.loadChanges.length === 0 &&
   (report.responseChanges ?? []).every(({ isAccepted }) => isAccepted) &&

@@ -137,7 +137,9 @@ export const resultShape = object({
     comparisonShape.extend({
       /** Why the run has not passed, whatever its thresholds say. */
       failure: optional(text),
-      /** What the comparison is worth, and whether the run joins the baseline. Omitted if there is nothing to say. */
+      /** Present if later runs take their limits from this one, so that a pipeline should keep its result. */
+      joins: optional(z.literal(true)),
+      /** What the comparison is worth, or why a pass does not join the baseline. Omitted if there is nothing to say. */
       notes: optional(list(text)),
     }),
   ),
