@@ -24,10 +24,10 @@ async function uploadFrom(stack: Stack, folder: string, options: object = {}): P
   const { context } = stack.command();
   const engine = { ...context.engine, outputs: () => Promise.resolve(stack.outputs()) };
   const running = upload.run({ ...context, engine }, [join(folder, 'plan.yaml')], { timeout: '60', ...options });
-  let hasEnded = false;
-  const ended = Promise.allSettled([running]).then(() => (hasEnded = true));
-  // The command reads real files, which takes no virtual time.
-  while (!(hasEnded as boolean)) await Promise.race([ended, stack.pass(10)]);
+  const command = { hasEnded: false };
+  void Promise.allSettled([running]).then(() => (command.hasEnded = true));
+  // The command also reads real files, so the simulation cannot wait for it in one go.
+  while (!command.hasEnded) await stack.pass(10);
   await running;
   await stack.pass(25_000);
 }

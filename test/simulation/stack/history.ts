@@ -41,10 +41,11 @@ class History {
   async run({ operations, nights }: typeof usualLength): Promise<readonly string[]> {
     const { stack } = this;
     const random = this.#random;
-    await this.users.up(
-      { keys: random.chance(0.5) ? { baseline: 'lastPassed' } : {} },
-      { asReleased: random.chance(0.3) },
-    );
+    // A comparison fails any other load, and so would hide whether the stack notices that by itself.
+    const uncompared = { threshold: 'metric: responseTime, expect: p99 < 9s' };
+    await this.users.up(random.chance(0.5) ? { keys: { baseline: 'lastPassed' } } : uncompared, {
+      asReleased: random.chance(0.3),
+    });
     await stack.sim.until(() => stack.hits.length > 0);
     for (const id of stack.sim.nodes.keys()) stack.sim.snapshot(id);
     for (let step = 0; step < operations; step++) {

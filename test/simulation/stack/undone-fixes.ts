@@ -103,13 +103,7 @@ export const undoneFixes: Faults = {
     edits: [startsAtOnce, [deviation, 'silent.length === 0', 'true']],
   },
   'late-region-fails': { foundAs: /needless failure/, edits: [startsAtOnce] },
-  'changed-load-passes': {
-    foundAs: /false pass/,
-    edits: [
-      [deviation, 'report.loadChanges.length > 0', 'false'],
-      [`${rule}/comparison.ts`, 'report.loadChanges.length > 0', 'false'],
-    ],
-  },
+  'changed-load-passes': { foundAs: /false pass/, edits: [[deviation, 'report.loadChanges.length > 0', 'false']] },
   'upload-forgets-variables': {
     foundAs: /did not go to staging/,
     edits: [['node/src/server/plan-source/with-files.ts', 'uploadVariables === false', 'true']],
