@@ -66,7 +66,7 @@ it.for([undefined, 'step'] as const)(
     const stack = new Stack({ each, responseMs: 20 });
     const { target } = stack.sim;
     const { respond } = target;
-    target.respond = (job) => (respond!(job) as number) + (job.slot.startsWith('n0') ? 0 : 300);
+    target.respond = (job) => respond!(job) + (job.slot.startsWith('n0') ? 0 : 300);
     await stack.deploy();
     expect((await stack.deploy({ revision: 2 })).exitCode).toBe(0);
     expect((await stack.deploy({ revision: 3, responseMs: 60 })).exitCode).toBe(99);
