@@ -100,7 +100,15 @@ export const undoneFixes: Faults = {
   'uploaded-file-blocks-tests': { foundAs: /needless failure/, edits: [keepsFile] },
   'late-region-passes': {
     foundAs: /false pass.*no load from/,
-    edits: [startsAtOnce, [deviation, 'silent.length === 0', 'true']],
+    edits: [
+      startsAtOnce,
+      [deviation, 'silent.length === 0', 'true'],
+      [
+        'node/src/server/plan-source/source.ts',
+        'stackRegions !== undefined && { expectedRegions',
+        'false && { expectedRegions',
+      ],
+    ],
   },
   'late-region-fails': { foundAs: /needless failure/, edits: [startsAtOnce] },
   'changed-load-passes': { foundAs: /false pass/, edits: [[deviation, 'report.loadChanges.length > 0', 'false']] },
