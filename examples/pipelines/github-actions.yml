@@ -114,9 +114,12 @@ jobs:
           # Repeating an old job must not undo a change that was accepted since.
           if [ -f accepted ] && [ "$GITHUB_RUN_ID" -le "$(cat accepted)" ]; then exit 0; fi
           if [ "$ACCEPT" = true ]; then echo "$GITHUB_RUN_ID" > accepted; fi
-          cp ../result.json latest.json
           # A pass that does not join the baseline must not push out one that does.
-          if ! grep -q '"joins": true' latest.json; then exit 0; fi
+          if ! grep -q '"joins": true' ../result.json; then
+            if ! ls pass-*.json > /dev/null 2>&1; then cp ../result.json latest.json; fi
+            exit 0
+          fi
+          cp ../result.json latest.json
           cp latest.json "pass-$(date +%s%N).json"
           printf '%s\n' pass-*.json | head -n -10 | xargs rm -f
       - name: Save the results

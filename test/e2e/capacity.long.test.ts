@@ -54,7 +54,16 @@ async function startSearch(status: number, options: readonly string[]): Promise<
 
 it('searches from this machine, and reports every request that the target got', async () => {
   const out = join(directory, 'capacity.html');
-  const search = await startSearch(200, ['--duration', '5s', '--generators', '1', '--out', out]);
+  const search = await startSearch(200, [
+    '--duration',
+    '5s',
+    '--generators',
+    '1',
+    '--out',
+    out,
+    '--baseline',
+    directory,
+  ]);
   const { code, outcome, runs } = await search.ended();
   expect(code === 0).toBe(outcome === 'max' || outcome === 'found');
   expect(runs.length).toBeGreaterThan(0);

@@ -156,7 +156,7 @@ describe('the history of a cluster', { timeout }, () => {
     const plan = planFile(nodes.directory, planWithBaseline(target.port));
     const gated = await tutti(['run', plan, '--baseline', 'gs://plans/ci/', '--json', '--quiet'], google);
     expect(JSON.parse(gated.stdout), gated.stderr).toMatchObject({
-      run: { baseline: expect.stringContaining(reports[0]!.run.id) as unknown },
+      run: { baseline: expect.stringContaining(reports[0].run.id) as unknown },
       thresholds: [{ kind: 'baseline', passed: false }],
     });
   });

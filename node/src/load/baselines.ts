@@ -4,6 +4,7 @@
 export {
   absenceIn,
   baselineAmong,
+  isInSeries,
   isBroken,
   isKept,
   type Kept,

@@ -6,7 +6,6 @@ import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
 import { overviewOf } from '../../../node/src/load/judge/findings/overview.ts';
 import { partsWithoutLimit, unresolvedThresholds } from '../../../node/src/load/judge/baseline/limits.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
-import { checkPlanHere } from '../../../node/src/load/validate/check-plan.ts';
 import { runText } from '../../../node/src/report/compare/words.ts';
 import { renderCsv } from '../../../node/src/report/csv.ts';
 import { renderHtml } from '../../../node/src/report/html/page.ts';

@@ -75,7 +75,7 @@ export async function capacity(file: string, options: CapacityOptions): Promise<
   const given = await loadPlanOrUrl(file, overrides);
   const passedEnv = readPassedEnv(options, given.plan, given.credentials);
   const use = { history: isCluster ? 'cluster' : 'machine', connection: options, takesOnlyLimits: true } as const;
-  const searched = await withBaseline(await withRaisedLoad(given, options.load), options, use);
+  const searched = await withRaisedLoad(await withBaseline(given, options, use), options.load);
   const loaded = { ...searched, arrivals };
   const limits = limitsOf(options, planOf(loaded.plan, loaded.raised));
   const run = isCluster

@@ -8,7 +8,7 @@ import { checkOutputFiles, printJson, printLine, printNote } from '../output.ts'
 import { adviseWithoutPlan } from '../url/advice.ts';
 import { isUrl } from '../url/request-options.ts';
 import { loadPlanOrUrl } from '../plan/plan-file.ts';
-import { type BaselineOptions, withBaseline } from '../results/baseline-option.ts';
+import { adviseAcceptance, type BaselineOptions, withBaseline } from '../results/baseline-option.ts';
 import { type PassedEnv, type PassEnvOptions, readPassedEnv, envNamesIn } from '../plan/pass-env.ts';
 import { awaitSubmission, listenForCancellation } from './stop-on-exit.ts';
 import { reportRun } from './report-run.ts';
@@ -47,6 +47,7 @@ export async function submit(
   }
   const report = await reportRun(client, accepted.run_id, { ...options, plan: { text: loaded.text } }, cancellation);
   if (isUrl(file)) adviseWithoutPlan(report);
+  await adviseAcceptance(report);
 }
 
 /** Throws SETTINGS_INVALID if an option asks for a result for which the command does not wait. */

@@ -1,7 +1,9 @@
 import type { Command } from 'commander';
 import { TuttiError } from '../../lib/errors.ts';
+import { exitCodes } from '../../lib/exit-codes.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import type { LoadedPlan } from '../../load/editing.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { printNote } from '../output.ts';
 import type { BaselineUse } from './choose-baseline.ts';
 
@@ -9,6 +11,8 @@ export interface BaselineOptions {
   readonly baseline?: string;
   readonly accept?: true;
 }
+
+export const onThisMachine: BaselineUse = { history: 'machine', regions: ['local'] };
 
 /** Adds `--baseline`, and `--accept` if the command's runs can become a baseline. Pass their values to `withBaseline`. */
 export function addBaselineOption(command: Command, { mayAccept = true } = {}): Command {
@@ -28,7 +32,7 @@ export function addBaselineOption(command: Command, { mayAccept = true } = {}): 
  * Gives a plan its baseline, or warns that the thresholds on it are skipped. Rejects with RESULT_UNREADABLE, or with
  * SETTINGS_INVALID if the run could not be compared. Loads its code on demand, because most runs have no baseline.
  */
-export async function withBaseline<Loaded extends LoadedPlan>(
+export async function withBaseline<Loaded extends Pick<LoadedPlan, 'plan' | 'files'>>(
   loaded: Loaded,
   options: BaselineOptions,
   use: BaselineUse,
@@ -51,4 +55,15 @@ export async function withBaseline<Loaded extends LoadedPlan>(
       'warning: no threshold refers to --baseline, so no time is compared with it; write, for example, "p95 < baseline + 10%"',
     );
   return (await import('../../load/editing.ts')).withBaselineData(loaded, chosen);
+}
+
+/** Names `--accept` after a run that has failed only because of its baseline. */
+export async function adviseAcceptance(report: RunReport): Promise<void> {
+  if (report.baseline?.kind !== 'compared') return;
+  const [{ whyUnacceptable }, { exitCodeOf }] = await Promise.all([
+    import('../../load/baselines.ts'),
+    import('../../load/judgement.ts'),
+  ]);
+  if (exitCodeOf(report) !== exitCodes.ok && whyUnacceptable(report) === null)
+    printNote('if you want this change, repeat the command once with --accept');
 }

@@ -2,7 +2,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { type Progress, withLevel } from '../../lib/progress.ts';
 import { shownTargetOf } from '../../load/aggregate/tally.ts';
-import { baselineAmong, type Kept, obstacleTo, prepareBaseline, whyUnfit } from '../../load/baselines.ts';
+import { baselineAmong, isInSeries, type Kept, obstacleTo, prepareBaseline, whyUnfit } from '../../load/baselines.ts';
 import type { Baseline, Plan } from '../../load/plan/plan.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import type { ConnectionOptions } from '../cluster/connect.ts';
@@ -27,10 +27,10 @@ const say: Progress = (text, level) => printNote(visibleText(withLevel(text, lev
 const refusal = (message: string): TuttiError =>
   new TuttiError('SETTINGS_INVALID', visibleText(`--baseline: ${message}`));
 
-const cannotCompare = (obstacle: string): TuttiError =>
-  refusal(
-    `this run cannot be compared, because ${obstacle}; no load was sent. If you have changed that on purpose, add --accept once`,
-  );
+const cannotCompare = (
+  obstacle: string,
+  advice = 'If you have changed that on purpose, add --accept once',
+): TuttiError => refusal(`this run cannot be compared, because ${obstacle}; no load was sent. ${advice}`);
 
 /** Returns the baseline that `--baseline` names. Rejects with RESULT_UNREADABLE, or with SETTINGS_INVALID if it is of no use. */
 export async function chooseBaseline(
@@ -43,9 +43,15 @@ export async function chooseBaseline(
   if (isAccepted) return { kind: 'accepted', limits: [] };
   const runs = set === null ? [await namedRun(name, use)] : await runsIn(set, plan, use);
   const baseline = prepareBaseline(plan, runs, say, use);
-  if (baseline.obstacle !== undefined) throw cannotCompare(baseline.obstacle);
+  const { obstacle } = baseline;
+  if (obstacle !== undefined) {
+    if (set === null) throw cannotCompare(obstacle, 'Name a run with the same test, or add --accept once');
+    if (runs !== null) throw cannotCompare(obstacle);
+    const cause = set.isHistory ? 'keeps only its newest runs' : 'has later runs, but no pass';
+    throw cannotCompare(`${obstacle}: ${set.title} ${cause}`, 'Test a revision that you trust, with --accept');
+  }
   if (runs?.length === 0) say(`${set!.title} has no pass of this plan yet, so this run is not compared`, 'warning');
-  return baseline;
+  return set === null ? { ...baseline, isNamedRun: true } : baseline;
 }
 
 async function namedRun(name: string, { connection }: BaselineUse): Promise<Kept> {
@@ -59,26 +65,38 @@ async function namedRun(name: string, { connection }: BaselineUse): Promise<Kept
 async function runsIn(set: ResultSet, plan: Plan, use: BaselineUse): Promise<readonly Kept[] | null> {
   const isComparable = (report: RunReport): boolean =>
     use.takesOnlyLimits === true || obstacleTo(plan, report, use.regions) === null;
-  let hasOtherPlans = false;
+  const otherPlans = new Set<string | null>();
   async function* ofPlan(target?: string): AsyncGenerator<RunReport> {
     for await (const report of set.newestFirst()) {
-      if (!isOfPlan(report, plan)) hasOtherPlans = true;
-      else if ((target ?? report.run.target) === report.run.target) yield report;
+      if (isOfPlan(report, plan)) {
+        if ((target ?? report.run.target) === report.run.target) yield report;
+      } else if (!set.isHistory || isRenamed(report, plan)) otherPlans.add(report.run.planName);
     }
   }
   // One history has the runs against staging and against a laptop. A folder is one series, whose target may have any address.
   const ofTarget = set.isHistory ? await baselineAmong(ofPlan(shownTargetOf(plan)), isComparable) : null;
   const runs = ofTarget?.length ? ofTarget : await baselineAmong(ofPlan(), isComparable);
   for (const problem of set.problems) say(problem, 'warning');
-  if (runs?.length !== 0 || set.isHistory || plan.baselineThresholds === undefined) return runs;
+  if (runs?.length !== 0 || plan.baselineThresholds === undefined) return runs;
   // Neither a damaged baseline nor a renamed plan may look like a first run.
-  if (set.problems.size > 0)
+  if (set.problems.size > 0 && !set.isHistory)
     throw cannotCompare(`${set.title} has no pass of this plan among the results that can be read`);
-  if (hasOtherPlans)
-    throw cannotCompare(`${set.title} has results of another plan or profile, and no pass of this one`);
+  const [other] = otherPlans;
+  if (other !== undefined)
+    throw cannotCompare(
+      `${set.title} has results of another plan or profile${other === null ? '' : ` ("${other}")`}, and no pass of this one`,
+    );
   return runs;
 }
 
 /** An unnamed plan goes by its file, so that a renamed step does not make it a new plan. */
 const isOfPlan = ({ run }: RunReport, { metadata, fileName, profile }: Plan): boolean =>
   run.planName === metadata.name && run.profile === profile && (metadata.name !== null || run.planFile === fileName);
+
+/** A history has all kinds of plans, so only the same file, target and load show that one of them has a new name. */
+const isRenamed = (report: RunReport, plan: Plan): boolean =>
+  isInSeries(report) &&
+  report.run.planFile === plan.fileName &&
+  report.run.profile === plan.profile &&
+  report.run.target === shownTargetOf(plan) &&
+  obstacleTo(plan, report) === null;

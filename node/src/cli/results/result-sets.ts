@@ -21,6 +21,8 @@ export interface ResultSet {
   readonly problems: ReadonlySet<string>;
 }
 
+const maxOtherRuns = 20;
+
 interface Keeper {
   readonly history: 'machine' | 'cluster' | null;
   readonly connection?: ConnectionOptions;
@@ -60,9 +62,11 @@ function setOf(
 
 /** A cache or a checkout changes the times of files, so only the results themselves tell their order. */
 async function folderSet(folder: string): Promise<ResultSet> {
-  const paths = (await readdir(folder))
-    .filter((name) => /\.json(?:\.gz)?$/i.test(name))
-    .map((name) => join(folder, name));
+  const filesIn = async (recursive: boolean): Promise<readonly string[]> =>
+    (await readdir(folder, { recursive })).filter((name) => /\.json(?:\.gz)?$/i.test(name));
+  const own = await filesIn(false);
+  // Downloaded artifacts each get a folder, and must not look like a first run.
+  const paths = (own.length > 0 ? own : await filesIn(true)).map((name) => join(folder, name));
   const [byStart, problems] = [new Map<string, string>(), new Set<string>()];
   for (const path of paths) {
     const report = await orProblem(openResult(path), problems);
@@ -91,7 +95,9 @@ async function historySet({ metadata, profile }: Plan, { history, connection = {
   const { runs, problems }: RunList = await (client ? clusterRuns(client) : own.list());
   // The list names an unnamed plan by its target, so only the result tells which plan it was.
   const listedAs = metadata.name === null ? null : shortName(metadata.name)! + (profile ? ` (${profile})` : '');
-  const keys = runs.filter(({ plan }) => (listedAs ?? plan) === plan).map(({ key }) => key);
+  const ofPlan = runs.filter(({ plan }) => (listedAs ?? plan) === plan);
+  // The newest runs tell whether a plan without any has been renamed.
+  const keys = (ofPlan.length > 0 ? ofPlan : runs.slice(0, maxOtherRuns)).map(({ key }) => key);
   const open = (key: string): Promise<RunReport> => (client ? clusterResult(client, key) : own.open(key));
   return {
     ...setOf(`the history of ${client ? 'the cluster' : 'this machine'}`, keys, open, problems),

@@ -5,11 +5,13 @@ import { visibleLines } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import type { Log } from '../../lib/log.ts';
 import { PlanChecker } from '../../load/parsing.ts';
+import { withFileName } from '../../load/plan/plan-files.ts';
 import { type ReadSecrets, withSecretCheck } from '../../load/running.ts';
 import { LocalRuns, type LocalPlan, type LocalRunsOptions } from '../../server/standalone/local-runs.ts';
 import { startPageServer } from '../../server/standalone/page-server.ts';
 import { openInBrowser } from '../open-in-browser.ts';
 import { printNote } from '../output.ts';
+import { onThisMachine, withBaseline } from '../results/baseline-option.ts';
 import { ownHistory } from '../results/own-history.ts';
 
 /**
@@ -19,6 +21,8 @@ import { ownHistory } from '../results/own-history.ts';
 export async function runWithPage(
   first: LocalPlan,
   options: Pick<LocalRunsOptions, 'execute'> & {
+    /** The value of `--baseline`. */
+    readonly baseline: string | undefined;
     readonly readSecrets: ReadSecrets;
     readonly signal: AbortSignal;
     readonly log: Log;
@@ -26,10 +30,11 @@ export async function runWithPage(
     readonly protectsReading: boolean;
   },
 ): Promise<void> {
-  const { execute, log, readSecrets, signal } = options;
+  const { baseline, execute, log, readSecrets, signal } = options;
   const checker = new PlanChecker({ clock: systemClock });
   const runs = new LocalRuns({
     checkPlan: withSecretCheck((...given) => checker.check(...given), readSecrets),
+    withBaseline: baseline === undefined ? undefined : (next) => compared(next, first, baseline),
     async execute(...given) {
       await execute(...given);
       if (!signal.aborted) printNote(`the page stays at ${page.url} and can start another run; press Ctrl-C to end`);
@@ -52,4 +57,13 @@ export async function runWithPage(
   } finally {
     await Promise.all([page.close(), checker.close()]);
   }
+}
+
+/** Chooses the baseline anew, and without `--accept`, which holds only for the first run. Rejects with PLAN_INVALID. */
+function compared(next: LocalPlan, first: LocalPlan, baseline: string): Promise<LocalPlan> {
+  // An unnamed plan finds its earlier runs by its file, which the editor does not send.
+  const plan = withFileName(next.plan, next.plan.fileName ?? first.plan.fileName);
+  return withBaseline({ ...next, plan }, { baseline }, onThisMachine).catch((cause: unknown) => {
+    throw new TuttiError('PLAN_INVALID', TuttiError.from(cause).message, { cause });
+  });
 }

@@ -19,7 +19,13 @@ import { loadPlanFromEnv, loadPlanOrUrl } from '../plan/plan-file.ts';
 import { progressLine, type ProgressLine } from '../terminal/progress-line.ts';
 import { addPlanOptions } from '../plan/plan-overrides.ts';
 import { isNullOnWindows } from '../results/out/target.ts';
-import { addBaselineOption, type BaselineOptions, withBaseline } from '../results/baseline-option.ts';
+import {
+  addBaselineOption,
+  adviseAcceptance,
+  type BaselineOptions,
+  onThisMachine,
+  withBaseline,
+} from '../results/baseline-option.ts';
 import { addFromEnvOption, addRequestOptions, type RequestOptions } from '../url/request-options.ts';
 import { RunSaver } from './run-saver.ts';
 
@@ -127,7 +133,7 @@ async function run(file: string | undefined, options: RunOptions, command: Comma
   // Start the generators now, so that they load their code while this process loads the rest of its own.
   launcher.startAhead(settings.generators);
   const given = await (file === undefined ? loadPlanFromEnv(process.env, options) : loadPlanOrUrl(file, options));
-  const written = await withBaseline(given, options, { history: 'machine', regions: ['local'] });
+  const written = await withBaseline(given, options, onThisMachine);
   const { withShownTarget, runStandalone } = await import('../../load/running.ts');
   const readSecrets = localSecretReader(settings, readPassedEnv(options, given.plan, given.credentials));
   const loaded = { ...written, plan: withShownTarget(written.plan, await readSecrets(written.plan)) };
@@ -205,15 +211,11 @@ async function run(file: string | undefined, options: RunOptions, command: Comma
       await saving?.end(report);
     }
     if (file === undefined || isUrl(file)) adviseWithoutPlan(report);
+    await adviseAcceptance(report);
     process.exitCode = exitCodeOf(report);
   };
   if (options.open !== true) return execute(loaded, stop.signal);
   const { runWithPage } = await import('./run-with-page.ts');
-  await runWithPage(loaded, {
-    execute,
-    readSecrets,
-    signal: stop.signal,
-    log,
-    protectsReading: settings.healthAuthEnabled,
-  });
+  const forPage = { baseline: options.baseline, protectsReading: settings.healthAuthEnabled };
+  await runWithPage(loaded, { execute, readSecrets, signal: stop.signal, log, ...forPage });
 }

@@ -4,6 +4,7 @@ import type { LoadedPlan } from '../../load/editing.ts';
 import { exitCodeOf } from '../../load/judgement.ts';
 import { printBeforeFailure } from '../cluster/survivors.ts';
 import { printReport, type ReportOptions } from '../output.ts';
+import { adviseAcceptance } from '../results/baseline-option.ts';
 import { progressLine } from '../terminal/progress-line.ts';
 import { CommandFailure, type CommandHost, type RemoteRun, teardownMsOf, type TemporaryCluster } from './cluster.ts';
 import { awaitLastPush, followToResult } from './follow.ts';
@@ -41,6 +42,7 @@ export async function runOnce(
       throw thrown;
     });
     await printReport(report, reportOptions);
+    await adviseAcceptance(report);
     if (run.pushesMetrics)
       for (const problem of await awaitLastPush(host, run, report.run.id)) host.say(`warning: ${problem}`);
     exitCode = exitCodeOf(report);

@@ -23,7 +23,10 @@ export async function withText({ displayName, files, plan: before }: LoadedPlan,
 }
 
 /** Adds a baseline to the files of a plan, with which it reaches the nodes. The text stays as it is. */
-export function withBaselineData<Loaded extends LoadedPlan>(loaded: Loaded, baseline: Baseline): Loaded {
+export function withBaselineData<Loaded extends Pick<LoadedPlan, 'plan' | 'files'>>(
+  loaded: Loaded,
+  baseline: Baseline,
+): Loaded {
   const files = { ...loaded.files, [baselineFile]: Buffer.from(JSON.stringify(baseline)).toString('base64') };
   const { warnings = [], ...plan } = withBaseline(loaded.plan, baseline);
   const rest = [...warnings.filter(({ code }) => code !== 'baseline_missing'), ...skippedBaselines(plan)];

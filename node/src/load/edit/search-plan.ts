@@ -1,4 +1,5 @@
 import { TuttiError } from '../../lib/errors.ts';
+import { invariant } from '../../lib/invariant.ts';
 import { sumBy } from '../../lib/sum.ts';
 import { formatDurationMs } from '../../lib/text/units.ts';
 import type { Capacity, PlannedRun } from '../judge/index.ts';
@@ -103,6 +104,7 @@ export async function planFor(
   { number, ...timing }: Timing & { readonly number: number },
 ): Promise<LoadedPlan> {
   const { plan, raised } = searched;
+  invariant(schedulesOf(plan).includes(raised), 'the raised load is not one of the plan');
   const { metadata } = plan;
   const root = readDocument(searched.text).document?.value;
   const thresholds = purpose === 'probe' ? [] : thresholdsFor(searched, root, timing, durationMs);

@@ -2,7 +2,7 @@ import type { RunService, StopRequest, Submitted } from '../../cluster/coordinat
 import { TuttiError } from '../../lib/errors.ts';
 import type { LoadedPlan } from '../../load/editing.ts';
 import type { CheckPlan } from '../../load/parsing.ts';
-import { baselineFile, fileAt, type PlanFiles, withoutNamesakes } from '../../load/plan/plan-files.ts';
+import { fileAt, type PlanFiles, withoutNamesakes } from '../../load/plan/plan-files.ts';
 import { isStoppable, type LiveRun, type RunProgress } from '../../load/result/progress.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { planHash, type RunControls } from '../../load/running.ts';
@@ -11,6 +11,8 @@ export type LocalPlan = Omit<LoadedPlan, 'displayName'>;
 
 export interface LocalRunsOptions {
   readonly checkPlan: CheckPlan;
+  /** Gives each submitted plan its baseline, and rejects if it cannot be compared. Absent without `--baseline`. */
+  readonly withBaseline?: ((plan: LocalPlan) => Promise<LocalPlan>) | undefined;
   /** Runs the plan to its end. Must call `onCreated` synchronously. Aborting `signal` stops the run. */
   readonly execute: (plan: LocalPlan, signal: AbortSignal, onCreated: (run: RunControls) => void) => Promise<void>;
   /** Called if a submitted run fails, because the client has already received its response by then. */
@@ -70,20 +72,23 @@ export class LocalRuns implements RunService {
         'only a cluster takes values from --pass-env; list the variables in PLAN_ENV when you start tutti run',
       );
     const { planText, fileName, files: sent, submissionId } = submission;
-    const { plan, files } = await this.#check(planText, fileName, sent);
+    const checked = await this.#check(planText, fileName, sent);
     // The page offers a new run as soon as the last run has a result, so wait until that run's reports are written.
     if (this.#last !== null && !isStoppable(this.#last.controls.progress())) await this.#running;
-    const hash = planHash(planText, files);
+    const compared = (await this.#options.withBaseline?.(checked)) ?? checked;
+    const hash = planHash(planText, checked.files);
     const earlier = this.#submissions.get(submissionId);
     if (earlier?.planHash === hash) return { runId: earlier.runId, created: false, missing: [] };
     if (earlier !== undefined) throw new TuttiError('KEY_REUSED', `${submissionId} was already used for another plan`);
-    this.run({ plan, text: planText, ...(files && { files }) }).catch(this.#options.onFailure);
+    this.run(compared).catch(this.#options.onFailure);
     this.#submissions.set(submissionId, { planHash: hash, runId: this.#runId() });
     return { runId: this.#runId(), created: true, missing: [] };
   }
 
   async validate({ planText, fileName, files }: Parameters<RunService['validate']>[0]): Promise<readonly string[]> {
-    return (await this.#check(planText, fileName, files)).plan.warnings?.map(({ text }) => text) ?? [];
+    const { warnings = [] } = (await this.#check(planText, fileName, files)).plan;
+    const getsBaseline = this.#options.withBaseline !== undefined;
+    return warnings.filter(({ code }) => !getsBaseline || code !== 'baseline_missing').map(({ text }) => text);
   }
 
   changeLoad({ runId, change }: Parameters<RunService['changeLoad']>[0]): Promise<void> {
@@ -121,10 +126,7 @@ export class LocalRuns implements RunService {
     const first = this.#first?.files ?? {};
     const unambiguous = withoutNamesakes(sent ?? {}, Object.keys(first));
     const kept = Object.entries(first).filter(
-      // The baseline was chosen for that very plan.
-      ([path, file]) =>
-        (path === baselineFile ? text === this.#first!.text : typeof file !== 'string') &&
-        fileAt(unambiguous, path) === null,
+      ([path, file]) => typeof file !== 'string' && fileAt(unambiguous, path) === null,
     );
     const files = kept.length === 0 ? sent : { ...sent, ...Object.fromEntries(kept) };
     const plan = await this.#options.checkPlan(text, fileName, files);

@@ -1,8 +1,12 @@
-import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { type BaselineOptions, withBaseline } from '../../../../node/src/cli/results/baseline-option.ts';
+import {
+  adviseAcceptance,
+  type BaselineOptions,
+  withBaseline,
+} from '../../../../node/src/cli/results/baseline-option.ts';
 import { openResult } from '../../../../node/src/cli/results/open-result.ts';
 import { ownHistory } from '../../../../node/src/cli/results/own-history.ts';
 import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
@@ -131,6 +135,18 @@ describe.each(['folder', 'history'])('the results of a %s', (kind) => {
     expect(await gated(200)).toMatchObject({ code: 99, baseline: ['run-1'] });
   });
 
+  it('do not take in a pass against one named run', async () => {
+    await gated(100);
+    const { file } = await gated(300);
+    expect((await run(300, { baseline: file })).code).toBe(0);
+    expect(await gated(300)).toMatchObject({ code: 99, baseline: ['run-1'] });
+  });
+
+  it('refuse a renamed plan', async () => {
+    await gated(100);
+    await expect(gated(400, { name: 'store' })).rejects.toThrow('results of another plan or profile ("shop")');
+  });
+
   it('know an unnamed plan although its step is renamed', async () => {
     await gated(100, { name: '' });
     expect((await gated(200, { name: '', step: 'start' })).code).toBe(99);
@@ -150,6 +166,13 @@ describe('a folder', () => {
     await expect(run(400, { baseline: `${folder}-typo/` })).rejects.toThrow('no such folder');
   });
 
+  it('has the results of its subfolders, if it has none itself', async () => {
+    const { file } = await run(100);
+    mkdirSync(join(folder, 'artifact'));
+    renameSync(file, join(folder, 'artifact', 'result.json'));
+    expect((await run(400)).code).toBe(99);
+  });
+
   it('counts a copy of a result once', async () => {
     copyFileSync((await run(100)).file, join(folder, 'copy.json'));
     expect((await run(100)).baseline).toEqual(['run-1']);
@@ -162,7 +185,7 @@ it('the history has a baseline for each target, and a new target is compared wit
   expect((await at('b.example', 300)).code).toBe(99);
   await at('b.example', 300, { accept: true });
   expect([(await at('b.example', 300)).code, (await at('a.example', 300)).code]).toEqual([0, 99]);
-  expect((await run(300, { baseline: 'recent', name: 'other' })).notes).toContain('NOT COMPARED');
+  expect((await run(300, { baseline: 'recent', name: 'other', host: 'c.example' })).notes).toContain('NOT COMPARED');
 });
 
 describe('one result', () => {
@@ -220,6 +243,18 @@ thresholds: [{ metric: responseTime, expect: p50 < baseline + 25% }]`;
     "Failed: it came from local instead of eu, so the load was not the baseline's",
   ]);
   expect(renderAs('xml', moved)).toMatch(/<failure [^>]*instead of eu/);
+});
+
+it('names --accept only if that would make the run pass', async () => {
+  await run(100);
+  const adviceFor = async (ms: number) => {
+    const { report } = await run(ms);
+    printed = [];
+    await adviseAcceptance(report);
+    return printed.join();
+  };
+  expect([await adviceFor(100), await adviceFor(950)]).toEqual(['', '']);
+  expect(await adviceFor(300)).toContain('--accept');
 });
 
 it('warns of a threshold without --baseline, and the reverse', async () => {

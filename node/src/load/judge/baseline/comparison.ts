@@ -5,7 +5,7 @@ import type { Baseline } from '../../plan/plan.ts';
 import { comparisonShape } from '../../plan/stored.ts';
 import type { ResponseChange, RunReport, ThresholdReport } from '../../result/schema/report.ts';
 import { exitCodeOf } from '../exit-code.ts';
-import { absenceIn, joinsBaseline, whyNotTypical } from './passes.ts';
+import { absenceIn, isInSeries, joinsBaseline, whyNotTypical } from './passes.ts';
 
 // What a run's comparison with its baseline means for its outcome.
 
@@ -24,7 +24,7 @@ export function withComparison(measured: RunReport, given: Comparison): RunRepor
   const failure = whyNotCompared(report, baseline);
   const judged = { ...report, baseline: { ...baseline, ...(failure !== null && { failure }) } };
   const notes = comparisonNotes(judged);
-  const joins = baseline.kind !== 'unused' && joinsBaseline(judged);
+  const joins = isInSeries(judged) && joinsBaseline(judged);
   return { ...judged, baseline: { ...judged.baseline, ...(joins && { joins }), ...(notes.length > 0 && { notes }) } };
 }
 

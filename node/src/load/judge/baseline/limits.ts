@@ -86,7 +86,8 @@ export const unresolvedThresholds = (plan: LimitedPlan): readonly string[] =>
 /** Returns the warning for a plan that runs without a baseline, or nothing if it needs none. */
 export function skippedBaselines(plan: Plan): readonly Warning[] {
   const { length } = unresolvedThresholds(plan);
-  if (length === 0) return [];
+  // A run that was told to compare says itself why it could not.
+  if (length === 0 || (plan.baseline?.kind ?? 'unused') !== 'unused') return [];
   const text = `skipping ${formatCounted(length, 'threshold')} with a baseline, unless the run is compared with an earlier result that has measured the same metric`;
   return [warning('baseline_missing', 'run', text, { thresholds: length })];
 }

@@ -62,7 +62,7 @@ export async function baselineAmong(
   let others: Kept[] = [];
   let hasHadBaseline = false;
   for await (const report of results) {
-    const { kind = 'unused' } = report.baseline ?? {};
+    const kind = isInSeries(report) ? report.baseline!.kind : 'unused';
     // Once runs are compared, one that was not cannot replace their baseline.
     if (kind !== 'unused') others = [];
     hasHadBaseline ||= kind === 'compared' || kind === 'impossible';
@@ -75,6 +75,10 @@ export async function baselineAmong(
   const passes = [...gated, ...(alike.length > 0 ? alike : others)];
   return passes.length === 0 && hasHadBaseline ? null : recentPasses(passes, isComparable);
 }
+
+/** Returns whether a run was held to the passes before it, or has started them anew. */
+export const isInSeries = ({ baseline }: RunReport): boolean =>
+  baseline !== undefined && baseline.kind !== 'unused' && !baseline.isNamedRun;
 
 /** A result of 0.9.0 may have exit code 0 despite failures or wrong pages. */
 export const joinsBaseline = (report: RunReport): boolean =>

@@ -96,8 +96,8 @@ function regionChange(
   regions: readonly string[],
   report: Pick<RunReport, 'nodes' | 'regions'>,
 ): string | null {
-  const removed = report.regions.find(({ region }) => !regions.includes(region));
-  if (removed !== undefined) return `the load no longer comes from ${removed.region}`;
+  const removed = report.regions.map(({ region }) => region).filter((region) => !regions.includes(region));
+  if (removed.length > 0) return `the load no longer comes from ${removed.join(', ')}`;
   const wasThere = (name: string): boolean => report.nodes.some(({ region }) => region === name);
   const sendsLoad = (name: string): boolean =>
     schedulesOf(plan).some(({ load }) => load.regions?.some((region) => region.name === name) ?? true);

@@ -53,7 +53,8 @@ export function fromBaselineTags(plan: Plan, format: number): Plan {
     }),
     baselineThresholds: split.map(({ first, count: _count, ...written }) => {
       const { limit: _limit, scenario: _scenario, ...shared } = thresholds[first]!;
-      if (written.each !== 'scenario') delete shared[written.each];
+      if (written.each === 'step') delete shared.step;
+      if (written.each === 'region') delete shared.region;
       return { ...shared, ...written, position: first };
     }),
   };

@@ -15,6 +15,8 @@ export const comparisonShape = z.object({
   kind: z.enum(['first', 'compared', 'unused', 'impossible', 'accepted']),
   /** Why it is `impossible`. */
   obstacle: z.string().exactOptional(),
+  /** Present if a command has named one run, which may have failed, instead of a series of passes. */
+  isNamedRun: z.literal(true).exactOptional(),
   /** Whether the baseline's own run had a threshold on the baseline that this run lacks. */
   lacksThreshold: z.boolean().exactOptional(),
   /** The share of failures in the baseline, and the regions that sent its load. */

@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { withBaselineData } from '../../../../../node/src/load/edit/loaded-plan.ts';
+import { thresholdId } from '../../../../../node/src/load/judge/thresholds/id.ts';
 import { limitsOf } from '../../../../../node/src/cli/capacity/capacity.ts';
 import { withRaisedLoad } from '../../../../../node/src/load/edit/raised-load.ts';
 import { notesOn, planFor } from '../../../../../node/src/load/edit/search-plan.ts';
@@ -189,6 +191,10 @@ it('the runs of a search leave out what belongs to a single run', async () => {
   ]);
   expect(plan.thresholds![1]!.abortOnFail).toBe(true);
   expect(notesOn(searched)).toHaveLength(5);
+  const limits = [{ id: thresholdId(loaded.plan.baselineThresholds![0]!), limit: 220 }];
+  const limited = await withRaisedLoad(withBaselineData(loaded, { kind: 'unused', limits }));
+  const compared = (await planFor(limited, planned, { number: 3, fromMs: 4_000 })).plan;
+  expect([compared.load, describeThreshold(compared.thresholds![0]!)]).toEqual([plan.load, 'responseTime p95 < 220ms']);
   expect(() => limitsOf({ max: 5, min: 6 }, plan)).toThrow('--min 6 is above --max 5');
   expect(() => limitsOf({ max: 5, duration: '2s' }, plan)).toThrow('use 5s or more');
 });
