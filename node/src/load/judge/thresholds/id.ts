@@ -1,5 +1,5 @@
 import { hashOfText } from '../../../lib/text/hash.ts';
-import { describeStatus } from '../../plan/kinds/expected-status.ts';
+import { describeStatus } from '../../plan/steps.ts';
 import type { BaselineThreshold, Threshold } from '../../plan/thresholds.ts';
 
 /** Identifies a threshold, or one part of it, by what the plan says. It is the same in every run, whatever the baseline. */
