@@ -86,11 +86,11 @@ describe('a fixed number of iterations', () => {
     expect(run.durationMs).toBeLessThan(4_100);
   });
 
-  it('ends a rate with its last iteration', async () => {
+  it('counts a rate for the planned time of its iterations', async () => {
     const sim = await submitted(fixed(planText(0.5, 1), 3));
     sim.target.iterationMs = () => 100;
     const { books, run } = await ended(sim);
-    expect([books.planned, books.answered, Math.round(run.durationMs / 50) * 50]).toEqual([3, 3, 4_100]);
+    expect([books.planned, books.answered, Math.round(run.durationMs / 50) * 50]).toEqual([3, 3, 6_000]);
   });
 
   it('ends at the duration if that comes first', async () => {

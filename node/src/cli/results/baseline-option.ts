@@ -1,6 +1,5 @@
 import type { Command } from 'commander';
 import { TuttiError } from '../../lib/errors.ts';
-import { exitCodes } from '../../lib/exit-codes.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import type { LoadedPlan } from '../../load/editing.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
@@ -59,11 +58,5 @@ export async function withBaseline<Loaded extends Pick<LoadedPlan, 'plan' | 'fil
 
 /** Names `--accept` after a run that has failed only because of its baseline. */
 export async function adviseAcceptance(report: RunReport): Promise<void> {
-  if (report.baseline?.kind !== 'compared') return;
-  const [{ whyUnacceptable }, { exitCodeOf }] = await Promise.all([
-    import('../../load/baselines.ts'),
-    import('../../load/judgement.ts'),
-  ]);
-  if (exitCodeOf(report) !== exitCodes.ok && whyUnacceptable(report) === null)
-    printNote('if you want this change, repeat the command once with --accept');
+  if (report.baseline?.kind === 'compared') (await import('./choose-baseline.ts')).nameAcceptance(report);
 }

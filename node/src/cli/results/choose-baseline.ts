@@ -1,8 +1,18 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
+import { exitCodes } from '../../lib/exit-codes.ts';
 import { type Progress, withLevel } from '../../lib/progress.ts';
 import { shownTargetOf } from '../../load/aggregate/tally.ts';
-import { baselineAmong, isInSeries, type Kept, obstacleTo, prepareBaseline, whyUnfit } from '../../load/baselines.ts';
+import {
+  baselineAmong,
+  isInSeries,
+  type Kept,
+  obstacleTo,
+  prepareBaseline,
+  whyUnacceptable,
+  whyUnfit,
+} from '../../load/baselines.ts';
+import { exitCodeOf } from '../../load/judgement.ts';
 import type { Baseline, Plan } from '../../load/plan/plan.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import type { ConnectionOptions } from '../cluster/connect.ts';
@@ -52,6 +62,12 @@ export async function chooseBaseline(
   }
   if (runs?.length === 0) say(`${set!.title} has no pass of this plan yet, so this run is not compared`, 'warning');
   return set === null ? { ...baseline, isNamedRun: true } : baseline;
+}
+
+/** Implements `adviseAcceptance`. */
+export function nameAcceptance(report: RunReport): void {
+  if (exitCodeOf(report) !== exitCodes.ok && whyUnacceptable(report) === null)
+    printNote('if you want this change, repeat the command once with --accept');
 }
 
 async function namedRun(name: string, { connection }: BaselineUse): Promise<Kept> {
