@@ -14,7 +14,7 @@ COPY node/package.json node/
 # only compilers, debuggers and tests read. Containers run the source as it is in the repository, so no script has to compile it.
 RUN npm ci --workspace tutti-node --include-workspace-root --omit=dev --omit=optional --ignore-scripts --loglevel=error \
   && find . -type f \( -name '*.map' -o -name '*.ts' -o -name '*.mts' -o -name '*.cts' -o -name '*.md' \) -delete \
-  && rm -rf node_modules/bintrees/test node_modules/css-what/src/__fixtures__ \
+  && rm -rf node_modules/*/test node_modules/css-what/src/__fixtures__ \
   && mkdir /data /compiled \
   && chown 1000:1000 /data /compiled
 
