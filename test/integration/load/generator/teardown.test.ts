@@ -99,8 +99,8 @@ describe('after a failed setup, the teardown', () => {
 });
 
 describe('a plan whose setup logs in', () => {
-  it('is refused if its users do not', () => {
-    expect(parseAndWarn(textOf({ setup: [logIn] }))).toMatchObject({
+  it.each([{ setup: [logIn] }, { setup: [logIn, create('id')] }])('is refused if its users do not: %#', (parts) => {
+    expect(parseAndWarn(textOf(parts))).toMatchObject({
       problems: [
         {
           field: 'setup[0]',
@@ -115,7 +115,7 @@ describe('a plan whose setup logs in', () => {
   it.each<[object, object?]>([
     [{ scenarios: [{ name: 'visit', onStart: [logIn], steps: [send('GET', '/')] }] }],
     [{}, { cookies: 'perIteration' }],
-    [{ setup: [logIn, create('id')] }],
+    [{ setup: [logIn, create('id')] }, { cookies: 'perIteration' }],
     [
       {
         setup: [{ ...logIn, ...taking('token') }],
