@@ -19,7 +19,7 @@ export const corrections: readonly Correction[] = [
   },
   {
     reason: 'a value in a query is encoded',
-    avoid: (plan) => withSteps(plan, ({ request }) => request && (request.path = request.path.replace(/\?q=.*/, ''))),
+    avoid: (plan) => withSteps(plan, ({ request }) => request && (request.path = withoutRawQuery(request.path))),
   },
   {
     reason: 'an extraction that misses leaves no earlier value, and several matches fail the step',
@@ -46,6 +46,10 @@ export const corrections: readonly Correction[] = [
       withSteps(plan, ({ extract: [first] = [] }) => first?.jsonPath === '$.none' && (first.jsonPath = '$.token')),
   },
 ];
+
+/** A value from `with` must stay in use, or the plan is refused. */
+const withoutRawQuery = (path: string): string =>
+  path.replace(/\?q=(?:\$\{(w\d+)\}$|.*)/, (_, name?: string) => (name ? `?q=\${urlEncode(string(${name}))}` : ''));
 
 function withoutCodes<Part>(part: Part): Part {
   if (part instanceof Plain) return new Plain(part.text.replace(/^(?:00|\+|0x)(\d+)F?$/, '$1')) as Part;
