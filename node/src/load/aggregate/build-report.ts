@@ -76,6 +76,7 @@ export function buildReport(input: ReportInput): RunReport {
     ...neverRan(input, scenarios),
     ...(input.settled ? withBatches(figures, input) : figures),
     ...(timed.metrics && { metrics: timed.metrics }),
+    ...(summary.splits && { splits: summary.splits }),
     regions: timed.regions.map((each) => ({ ...each, ...roundTripOf(each, input) })),
     ...accounts,
     ...stages,

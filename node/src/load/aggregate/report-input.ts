@@ -28,7 +28,19 @@ export interface ReportInput extends RunState, Pick<RunReport, 'setup' | 'teardo
   /** The names of scenarios and steps, in the order of the measurements. A `Plan` has this shape. */
   readonly plan: Pick<JudgedPlan, 'thresholds' | 'monitoring'> &
     Partial<
-      Pick<Plan, 'load' | 'workers' | 'sets' | 'warnings' | 'metrics' | 'code' | 'baseline' | 'baselineThresholds'>
+      Pick<
+        Plan,
+        | 'load'
+        | 'workers'
+        | 'sets'
+        | 'warnings'
+        | 'metrics'
+        | 'code'
+        | 'baseline'
+        | 'baselineThresholds'
+        | 'splits'
+        | 'defaultSplits'
+      >
     > & {
       readonly scenarios: readonly ReportedScenario[];
       readonly tables?: readonly DataTable[];

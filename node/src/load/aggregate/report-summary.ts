@@ -6,12 +6,13 @@ import { addMeasurements, createMeasurements, createScenario, sumOfSteps } from 
 import { isMeasured } from '../plan/metrics.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import type { RegionReport, RunReport, ScenarioReport } from '../result/schema/report.ts';
+import { splitReports } from './build-splits.ts';
 import { regionTotals, scenarioOf, type StepSum, subtotalsOf, withExamples } from './build-steps.ts';
 import type { ReportInput } from './report-input.ts';
 import { type ClassifiedStep, classOf, isResources, mixedClasses } from '../plan/step-classes.ts';
 
 /** The parts of a report that depend only on the plan and the measurements. */
-interface Summary extends Pick<RunReport, 'scenarios' | 'regions' | 'code'> {
+interface Summary extends Pick<RunReport, 'scenarios' | 'regions' | 'code' | 'splits'> {
   readonly plan: ReportInput['plan'];
   readonly hasBodies: boolean;
   readonly whole: Measurements;
@@ -88,6 +89,7 @@ function* summarize({ plan, regions, run, loads = [] }: ReportInput): Work<Summa
     scenarios.push(hasSubtotals ? { ...scenario, totals: subtotalsOf(sumOf([at])) } : scenario);
     yield scenario.steps.length;
   }
+  const splits = yield* splitReports(plan, whole, hasBodies);
   const samples = samplesOf(plan, regions);
   const usualMs = whole.scenarios.flatMap(({ steps }) =>
     steps.map(({ responseUs }) => (responseUs.count === 0 ? 0 : responseUs.quantile(0.25) / 1_000)),
@@ -102,6 +104,7 @@ function* summarize({ plan, regions, run, loads = [] }: ReportInput): Work<Summa
     samples,
     scenarios,
     regions: byRegion,
+    ...(splits.length > 0 && { splits }),
     ...codeUsageOf(plan, whole.scenarios[0]!),
   };
   summaries.set(regions, summary);

@@ -16,6 +16,7 @@ import {
 } from './measurements.ts';
 import { byCounter, scenarioCounters, stepCounters } from './counters.ts';
 import { limitTimings, timingLimitOf } from './metrics/series.ts';
+import { limitSplits } from './splits.ts';
 import { type AnyDetails, stepDetails } from './step-details.ts';
 
 /** The part of a plan that determines the shape of its measurements. A `Plan` has this shape. */
@@ -71,6 +72,7 @@ export function createStep(): StepMeasurements {
     sent: null,
     readingUs: null,
     responseBins: null,
+    splits: null,
     // These fields come last, so that V8 stores the fields that every request changes inside the object itself.
     ...noCounts,
     extras: undefined,
@@ -112,6 +114,7 @@ export function addMeasurements(into: Measurements, from: Measurements): void {
   into.scenarios.forEach((scenario, index) => addScenario(scenario, from.scenarios[index]!));
   const limit = timingLimitOf(into.scenarios);
   for (const { steps } of into.scenarios) for (const step of steps) limitTimings(step, limit);
+  limitSplits(into.scenarios);
 }
 
 function addScenario(into: ScenarioMeasurements, from: ScenarioMeasurements): void {
@@ -165,13 +168,19 @@ export function stragglersOf(step: StepMeasurements, second: number): StepMeasur
   return all.get(second)!;
 }
 
-/** Returns the measurements of all steps together. Their metrics are left to `sumOfMetrics`. */
+/** Returns the measurements of all steps together. Their metrics are left to `sumOfMetrics`, and their splits are left out. */
 export function sumOfSteps({ scenarios }: Measurements): StepMeasurements {
   const sum = createStep();
   for (const step of scenarios.flatMap(({ steps }) => steps))
-    addStep(sum, step.extras?.metrics.size ? { ...step, extras: { ...step.extras, metrics: new Map() } } : step);
+    addStep(sum, step.extras?.metrics.size || step.splits ? withoutNamed(step) : step);
   return sum;
 }
+
+const withoutNamed = ({ extras, ...step }: StepMeasurements): StepMeasurements => ({
+  ...step,
+  splits: null,
+  extras: extras && { ...extras, metrics: new Map() },
+});
 
 export const countNames = Object.keys(zeroCounts()) as readonly (keyof IterationCounts)[];
 

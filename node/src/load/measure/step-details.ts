@@ -13,6 +13,7 @@ import {
 } from './field-types.ts';
 import { responseBins } from './response-bins.ts';
 import { sentValues } from './sent.ts';
+import { stepSplits } from './splits.ts';
 
 interface Declaration {
   readonly storedAs: string;
@@ -51,6 +52,8 @@ const details = {
   readingUs: { storedAs: 'reading', type: optional(countsByNumber) },
   /** Where the successful responses ended, and how large they were. */
   responseBins: { storedAs: 'bins', type: optional(responseBins) },
+  /** The requests by the values of each split. */
+  splits: { storedAs: 'splits', type: optional(stepSplits) },
 } satisfies Record<string, Declaration>;
 
 export type StepDetails = { [Name in keyof typeof details]: ReturnType<(typeof details)[Name]['type']['create']> };

@@ -30,6 +30,10 @@ export interface Threshold extends Condition {
   readonly only?: Selection;
   /** Every such part must meet the condition by itself. */
   readonly each?: (typeof thresholdParts)[number];
+  /** The name of a split that the plan writes as `each`. Each of its values must meet the condition by itself. */
+  readonly split?: string;
+  /** In a part of such a threshold, the words for its value. It is never stored. */
+  readonly value?: string;
   /** At most one of these three filters the requests. threshold-rules.ts says which metrics allow which filter. */
   readonly status?: ExpectedStatus;
   readonly outcome?: (typeof outcomes)[number];
@@ -183,6 +187,7 @@ function limitOf(figure: Figure, written: string): ParseResult<number> {
 /** Describes a threshold in the words of the plan, as in `responseTime p95 < 500ms (step Log in, from 1m to 5m)`. */
 export function describeThreshold(threshold: Threshold | BaselineThreshold): string {
   const { metric, statistic, operator, scenario, step, region, status, outcome, error, fromMs, toMs } = threshold;
+  const { split, value } = threshold;
   const where = [
     ...(threshold.only === undefined ? [] : [`only ${threshold.only}`]),
     ...(status === undefined ? [] : [`status ${describeStatus(status)}`]),
@@ -192,6 +197,7 @@ export function describeThreshold(threshold: Threshold | BaselineThreshold): str
     ...(step === undefined ? [] : [`step ${step}`]),
     ...(region === undefined ? [] : [`region ${region}`]),
     ...(threshold.each === undefined ? [] : [`each ${threshold.each}`]),
+    ...(split === undefined ? [] : [value === undefined ? `each ${split}` : `${split} ${value}`]),
     ...(fromMs === undefined && toMs === undefined ? [] : [describeWindow(fromMs, toMs)]),
   ];
   const limit = 'limit' in threshold ? describeLimit(threshold) : describeBaseline(threshold);

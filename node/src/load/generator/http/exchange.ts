@@ -85,6 +85,8 @@ export class Exchange implements Linked<Exchange> {
   requestId = 0;
   /** The connection or stream in use, or null. `cancel` ends the exchange without calling its handler. */
   connection: { cancel(): void } | null = null;
+  /** Where the request was sent. Null until it has a connection. */
+  address: { readonly address: string } | null = null;
   /** The HTTP/1.1 connection that stayed open after the response. Tell it whether the step has failed. */
   servedBy: { onJudged(hasFailed: boolean): void } | null = null;
   /** The connections of the user. Null unless each user has its own. */

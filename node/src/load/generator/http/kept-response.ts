@@ -53,9 +53,9 @@ export class KeptResponse implements Response {
   headers(name: string): readonly string[] {
     const { fields } = this;
     if (fields.length === 0) return noHeaders;
-    const values: string[] = [];
-    for (let at = 0; at < fields.length; at += 2) if (fields[at] === name) values.push(fields[at + 1]!);
-    return values;
+    let values: string[] | null = null;
+    for (let at = 0; at < fields.length; at += 2) if (fields[at] === name) (values ??= []).push(fields[at + 1]!);
+    return values ?? noHeaders;
   }
 
   /** Returns all headers selected by `keepHeaders`, as lines such as `content-type: text/html`. */

@@ -23,6 +23,7 @@ import { queryOf } from '../../plan/monitoring.ts';
 import { UsualTime } from '../usual-time.ts';
 import { compileOnMessage, compileRecords } from './metrics/records.ts';
 import { ServerTimings } from './metrics/server-timings.ts';
+import { Splitter } from './metrics/splitter.ts';
 import { withResources } from './flow/resource-step.ts';
 
 export interface CompiledScenario extends UserRules, Readonly<Record<FlowKey, readonly Action[]>> {
@@ -37,6 +38,8 @@ export interface CompiledScenario extends UserRules, Readonly<Record<FlowKey, re
   readonly hasConnectionsPerIteration: boolean;
   readonly hasScenarioIteration: boolean;
   readonly secrets: RunSecrets;
+  /** Null outside the load. */
+  readonly splitter: Splitter | null;
   readonly metricTypes: ReadonlyMap<string, MetricType>;
 }
 
@@ -59,6 +62,7 @@ export function compileScenarios(
   prepareExpressions(plan);
   const secrets = options.runSecrets ?? new RunSecrets(plan);
   const logins = options.scenarios === undefined ? findLogins(plan) : new Map<Scenario, Login>();
+  const splitter = options.scenarios === undefined ? new Splitter(plan) : null;
   return (options.scenarios ?? plan.scenarios).map((scenario, index) => {
     const schedule = options.scenarios === undefined ? scheduleOf(plan, index) : null;
     const load = schedule?.load;
@@ -68,7 +72,9 @@ export function compileScenarios(
     const { onStart = [], sets = [] } = scenario;
     const userSets = sets.filter((set) => plan.sets![set]!.per === 'user');
     const login = keepsUsers ? logins.get(scenario) : undefined;
-    const compiler = new FlowCompiler(plan, scenario, protocols, options, (row) => compileCache(scenario, row, logins));
+    const compiler = new FlowCompiler(plan, scenario, protocols, { ...options, splitter }, (row) =>
+      compileCache(scenario, row, logins),
+    );
     return {
       onStart: compiler.compile(onStart),
       flow: compiler.compile(flowOf(scenario)),
@@ -85,6 +91,7 @@ export function compileScenarios(
       userVariables: isLasting ? [...columnVariables(plan, userSets), ...variablesSetBy(scenario, onStart)] : null,
       accountOf: login ? compileAccount(plan, scenario, login) : null,
       secrets,
+      splitter,
       metricTypes: new Map(
         plan.metrics?.filter(({ name }) => !queryOf(plan, name)).map(({ name, type }) => [name, type]),
       ),
@@ -106,11 +113,13 @@ function compileCache(scenario: Scenario, row: number, logins: ReadonlyMap<Scena
   };
 }
 
+type FlowOptions = CompileOptions & Pick<CompiledScenario, 'splitter'>;
+
 class FlowCompiler {
   readonly #plan: Plan;
   readonly #scenario: Scenario;
   readonly #protocols: Protocols;
-  readonly #options: CompileOptions;
+  readonly #options: FlowOptions;
   readonly #cacheOf: (row: number) => StepCache | null;
   readonly #timings: ServerTimings;
   #nextRow = 0;
@@ -120,7 +129,7 @@ class FlowCompiler {
     plan: Plan,
     scenario: Scenario,
     protocols: Protocols,
-    options: CompileOptions,
+    options: FlowOptions,
     cacheOf: (row: number) => StepCache | null,
   ) {
     this.#cacheOf = cacheOf;
@@ -211,9 +220,15 @@ class FlowCompiler {
     const cache = this.#cacheOf(row);
     const records = compileRecords(step);
     const timings = statuses && this.#timings;
-    const readers = [checker, extractor, records, timings, repeat?.until, cache?.forOthers].filter(
-      (each) => each != null,
-    );
+    const readers = [
+      checker,
+      extractor,
+      records,
+      timings,
+      statuses && this.#options.splitter,
+      repeat?.until,
+      cache?.forOthers,
+    ].filter((each) => each != null);
     const needs = {
       timeoutMs,
       body: loadsResources(step) || readers.some(({ needsBody }) => needsBody),

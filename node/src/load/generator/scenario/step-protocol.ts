@@ -12,6 +12,7 @@ import type { UserState } from './users/user-state.ts';
 import type { Variables } from './values/variables.ts';
 import type { Subject } from '../../syntax/expression/subject.ts';
 import type { MetricSink } from './metrics/metric-sink.ts';
+import type { Splitter } from './metrics/splitter.ts';
 import type { HasExtras } from '../../measure/extras.ts';
 import type { Call } from '../../plan/steps.ts';
 import type { StepRecorder } from './sent/step-recorder.ts';
@@ -80,6 +81,10 @@ export interface StepContext {
   readonly measured: StepMeasurements;
   /** Records what the step really sends. Null outside the load, and before version 5 of the rules. */
   readonly recorder: StepRecorder | null;
+  /** Null outside the load. */
+  readonly splitter: Splitter | null;
+  /** What the splits by a value of the plan were when the attempt began. Null if there are none. */
+  readonly splitValues: readonly (string | null)[] | null;
   /** How many failed attempts this one follows. */
   readonly retries: number;
   /** The segment of the load in which the attempt began. */

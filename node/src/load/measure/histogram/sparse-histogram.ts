@@ -85,6 +85,17 @@ export class SparseHistogram {
     return encoded;
   }
 
+  /** Returns the values of a `LogHistogram`, whose extremes must lie in its first and its last bucket. */
+  static of({ first, counts, sum, min, max }: LogHistogram): SparseHistogram {
+    const histogram = new SparseHistogram();
+    if (counts.length === 0) return histogram;
+    counts.forEach((count, at) => count > 0 && histogram.#increase(first + at, count));
+    const within = (us: number, bucket: number): number =>
+      coarseBucketOf(wholeOf(us)) === bucket ? wholeOf(us) : wholeOf(coarseMiddleOf(bucket));
+    const extremes = { min: within(min, first), max: within(max, first + counts.length - 1) };
+    return Object.assign(histogram, { count: counts.reduce((all, count) => all + count), sum, ...extremes });
+  }
+
   /** Decodes a non-empty histogram from the result of `encode`. Returns null for any other input. */
   static decode(encoded: unknown): SparseHistogram | null {
     if (!Array.isArray(encoded) || encoded.length < headLength || encoded.length % 2 === 0) return null;

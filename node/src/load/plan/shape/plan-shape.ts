@@ -41,6 +41,7 @@ const threshold = z.strictObject({
   region: z.string().exactOptional(),
   only: z.enum(['requests', 'sends', 'receives', 'calls', 'measured', 'resources']).exactOptional(),
   each: z.enum(['step', 'scenario', 'region']).exactOptional(),
+  split: z.string().exactOptional(),
   status: expectedStatus.exactOptional(),
   outcome: z.enum(outcomes).exactOptional(),
   error: z
@@ -147,6 +148,11 @@ export const planShape = z.strictObject({
   connections: z.enum(['perUser', 'perIteration', 'perRequest']).exactOptional(),
   /** Examples of failed responses keep the start of their body, also where they are stored. */
   showBodies: z.literal(true).exactOptional(),
+  /** `config.splitBy`. Each has a `header` in lower case, or the template of a `value`. */
+  splits: z
+    .array(z.strictObject({ name: z.string(), header: z.string().exactOptional(), value: z.string().exactOptional() }))
+    .exactOptional(),
+  defaultSplits: z.literal(false).exactOptional(),
   /** Each request carries a W3C trace id. */
   traceparent: z.literal(true).exactOptional(),
   /** The address of a trace, with `${traceId}` in place of its id. */

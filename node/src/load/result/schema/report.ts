@@ -7,6 +7,7 @@ export type * from './request-shapes.ts';
 export type * from './response-shapes.ts';
 export type * from './result-shape.ts';
 export type { DataUse } from './sent-shapes.ts';
+export type * from './split-shapes.ts';
 export type * from './timeline-shapes.ts';
 export type * from './verdict-shapes.ts';
 

@@ -18,6 +18,7 @@ import {
 import { finding, held, threshold, verdict } from './verdict-shapes.ts';
 import { responseChange } from './response-shapes.ts';
 import { dataUse } from './sent-shapes.ts';
+import { split } from './split-shapes.ts';
 
 const run = object({
   ...each(text, 'id', 'planHash'),
@@ -172,6 +173,8 @@ export const resultShape = object({
   /** How each `dataFile` and data set was used. Omitted if the plan has none. */
   data: optional(list(dataUse)),
   /** The same measurements by region. The list has one element if all nodes share a region. */
+  /** Those that the plan has written, and then the default ones that had several values. Omitted if there are none. */
+  splits: optional(list(split)),
   regions: list(region),
   books: iterations,
   /** Present if the plan has several loads, or one with `after`, `pacing` or `regions`. The shared load comes first. */

@@ -64,6 +64,8 @@ export type Finding = Omit<ReportedFinding, 'source'>;
 const condition = object({
   ...each(text, 'metric', 'statistic', 'operator'),
   ...each(optional(text), 'type', 'scenario', 'step', 'region', 'only', 'status', 'outcome', 'error'),
+  /** The name of a split, and the words for one of its rows. */
+  ...each(optional(text), 'split', 'value'),
   ...each(optional(runMs), 'fromMs', 'toMs'),
 });
 /** What a threshold judges, in the terms of the plan. */

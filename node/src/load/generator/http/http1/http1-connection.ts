@@ -83,6 +83,7 @@ export class Http1Connection implements Connection {
     this.isSpare = false;
     this.address.use.sent++;
     exchange.connection = this;
+    exchange.address = this.address;
     this.#isAbandoned = false;
     this.#parser = ResponseParser.take();
     const onBody = exchange.bodyReader === null ? null : this.#readBody.bind(this);

@@ -81,6 +81,7 @@ export class Http2Connection implements Connection, SessionListener, StreamOwner
 
   send(exchange: Exchange, nowMs: number): void {
     this.isSpare = false;
+    exchange.address = this.address;
     const { id } = new Http2Stream(this, exchange, nowMs);
     if (id >= retiringStreamId) this.retire();
     // A write costs more than all the rest of a request, so the requests of a busy connection share one.

@@ -101,6 +101,11 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     return this.#reader?.fedAtMs ?? null;
   }
 
+  protected override get address(): string | null {
+    const { address, request } = this.#exchange;
+    return address !== null && (request!.origin.resolution.addresses?.inUse ?? 0) > 1 ? address.address : null;
+  }
+
   protected override get isListening(): boolean {
     if (this.fedAtMs !== null) return true;
     const isOpen = this.phases.current >= (this.#reader?.openFromPhase ?? Infinity);

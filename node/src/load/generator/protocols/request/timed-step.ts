@@ -6,6 +6,7 @@ import { countStatus, noStatus, recordAnswer } from '../../../measure/statuses.t
 import type { PhaseClock } from '../../http/phase-clock.ts';
 import type { HttpRequest } from '../../http/request.ts';
 import { reportedStatus, type Response } from '../../response.ts';
+import type { SplitOutcome } from '../../scenario/metrics/splitter.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import type { ExamplePicker } from './example-picker.ts';
 import type { ThresholdWatch } from './threshold-watch.ts';
@@ -42,6 +43,11 @@ export abstract class TimedStep {
   /** When the latest event or message arrived, if the step reads a feed. */
   protected abstract get fedAtMs(): number | null;
 
+  /** The address of the server, if its host has several. */
+  protected get address(): string | null {
+    return null;
+  }
+
   /** Whether the target owes the step nothing, as with a feed that may have no news. Such a wait is never a stall. */
   protected get isListening(): boolean {
     return false;
@@ -57,7 +63,7 @@ export abstract class TimedStep {
     if (this.#serviceUs(nowMs) < longWaitMs * 1000) return;
     const failure = plannedMs <= loadEndMs ? 'timeout_error' : null;
     this.#recordWait(failure, noStatus, nowMs);
-    this.#offer(null, noStatus, failure, nowMs);
+    this.#offer(null, noStatus, failure, nowMs, 'unanswered');
     this.context.giveUp((nowMs - plannedMs) * 1000, failure !== null);
     if (failure === null) return;
     measured.requests++;
@@ -88,7 +94,7 @@ export abstract class TimedStep {
       const stragglers = this.#countStraggler(failure, nowMs);
       if (stragglers !== null) this.#recordAnswer(stragglers, response, failure !== null, nowMs);
     }
-    this.#offer(response, reportedStatus(response), failure, nowMs);
+    this.#offer(response, reportedStatus(response), failure, nowMs, 'answered');
   }
 
   /** Records a failure without a response. */
@@ -100,7 +106,7 @@ export abstract class TimedStep {
     if (isTimed) this.#recordWait(category, status, nowMs);
     else countStatus(this.context.measured, status);
     if (status !== noStatus) tally(this.context.measured, this.context.segment, status);
-    this.#offer(null, status, category, nowMs, isTimed);
+    this.#offer(null, status, category, nowMs, category === 'timeout_error' ? 'unanswered' : isTimed ? 'broken' : null);
   }
 
   /** Returns the status of a failure without a response. Only gRPC defines one. */
@@ -169,10 +175,22 @@ export abstract class TimedStep {
     status: number,
     failure: ErrorCategory | null,
     nowMs: number,
-    isTimed = true,
+    timedAs: SplitOutcome['timedAs'],
   ): void {
     const ms = nowMs - this.plannedMs;
-    const { sample } = this.context;
+    const isTimed = timedAs !== null;
+    const { sample, splitter } = this.context;
+    const { address } = this;
+    splitter?.record(this.context, {
+      response,
+      address,
+      isRequest: response !== null || failure !== null,
+      hasFailed: failure !== null,
+      timedAs,
+      responseMs: ms,
+      serviceMs: nowMs - this.sentAtMs,
+      nowMs,
+    });
     if (sample !== null) {
       sample.plannedMs = this.plannedMs;
       sample.traceId = traceIdOf(this.request);

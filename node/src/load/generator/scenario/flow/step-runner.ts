@@ -27,6 +27,7 @@ export abstract class StepRunner implements StepContext {
   plannedMs = 0;
   measured!: StepMeasurements;
   recorder: StepContext['recorder'] = null;
+  splitValues: StepContext['splitValues'] = null;
   segment: Segment = null;
   authHeaders: StepContext['authHeaders'] = null;
   scope: Scope | null = null;
@@ -67,6 +68,10 @@ export abstract class StepRunner implements StepContext {
 
   get state(): UserState {
     return this.iteration.state;
+  }
+
+  get splitter(): StepContext['splitter'] {
+    return this.iteration.scenario.splitter;
   }
 
   get retries(): number {
@@ -240,6 +245,7 @@ export abstract class StepRunner implements StepContext {
     this.measured = scenario.measured.steps[step.row]!;
     this.recorder = scenario.recorder?.steps[step.row] ?? null;
     if (host.samples !== null) this.sample = {};
+    this.splitValues = scenario.splitter?.valuesOf(this.variables) ?? null;
     this.#hasBegun = step.part === 'end';
     this.segment = this.#hasBegun ? this.scope!.segment! : host.segmentOf(this.plannedMs, nowMs, scenario.index);
     this.#judge.beginAttempt(step, this.#round);

@@ -227,6 +227,18 @@ export class Variables implements Scope {
     });
   }
 
+  /** Renders a template that no request depends on. Returns null if it fails, or gives no text or null. */
+  peek(template: Template): string | null {
+    const { listener, problem, expressionProblem, listsAndNulls, secretReads } = this;
+    this.listener = this.listsAndNulls = null;
+    const text = this.render(template);
+    const [isSecret, isNull] = [this.secretReads > secretReads, text === 'null' && this.listsAndNulls !== null];
+    Object.assign(this, { listener, problem, expressionProblem, listsAndNulls, secretReads });
+    if (!text || isNull) return null;
+    if (isSecret) this.hide(text);
+    return text;
+  }
+
   /** Runs `render` within one work budget. Returns null if it throws ExpressionFailure or exceeds a limit. */
   bounded<Result>(render: () => Result): Result | null {
     try {

@@ -1,0 +1,193 @@
+import { hashOfText } from '../../../../lib/text/hash.ts';
+import { SparseHistogram } from '../../../measure/histogram/sparse-histogram.ts';
+import type { StepMeasurements } from '../../../measure/measurements.ts';
+import { withoutPrivate } from '../../../measure/split-values.ts';
+import { createRow, otherValues, type SplitRow } from '../../../measure/splits.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { isCacheHit, kindOfSplit, type Split, splitLimits, splitsOf, valueLimitOf } from '../../../plan/splits.ts';
+import { parseTemplate, type Template } from '../../../syntax/template.ts';
+import type { Response } from '../../response.ts';
+import type { StepContext } from '../step-protocol.ts';
+import type { Variables } from '../values/variables.ts';
+
+/** Two requests are of the same time if they end within this. */
+const maxPairGapMs = 5_000;
+/** A request is slower than another if it takes this many times as long, and this much longer. */
+const slower = { factor: 1.5, ms: 5 };
+
+/** How an attempt has ended. */
+export interface SplitOutcome {
+  response: Pick<Response, 'headers'> | null;
+  /** The server's address, if its host has several. */
+  address: string | null;
+  /** False for a wait that the end of the run has cut off, and that counts only with its time. */
+  isRequest: boolean;
+  hasFailed: boolean;
+  /** Among which times of its step the attempt counts. Null if it has none. */
+  timedAs: 'answered' | 'unanswered' | 'broken' | null;
+  responseMs: number;
+  serviceMs: number;
+  nowMs: number;
+}
+
+interface Value {
+  readonly id: number;
+  readonly label: string;
+  readonly isHit: boolean;
+}
+
+interface Previous {
+  id: number;
+  hasFailed: boolean;
+  /** NaN if the time says nothing, as that of an error. */
+  ms: number;
+  atMs: number;
+}
+
+type Context = Pick<StepContext, 'measured' | 'mask' | 'splitValues'>;
+
+/** Records the splits of a plan, for all its steps on one generator. */
+export class Splitter {
+  readonly neededHeaders: readonly string[];
+  readonly needsBody = false;
+  readonly #templates: readonly Template[];
+  /** Those of caches come first, because the others need to know of a hit. */
+  readonly #splits: readonly SplitRecorder[];
+
+  constructor(plan: Plan) {
+    const all = splitsOf(plan);
+    const written = all.filter(({ value }) => value !== undefined);
+    const stepCount = plan.scenarios.flatMap(({ steps }) => steps).length;
+    this.neededHeaders = all.flatMap(({ header }) => header ?? []);
+    this.#templates = written.map(({ value }) => parseTemplate(value!));
+    this.#splits = all
+      .map((split) => new SplitRecorder(split, written.indexOf(split), stepCount, plan.showBodies === true))
+      .sort((one, other) => Number(other.isOfCache) - Number(one.isOfCache));
+  }
+
+  /** Returns the values of the plan with which an attempt begins. It changes no variable, and never fails. */
+  valuesOf(variables: Variables): StepContext['splitValues'] {
+    return this.#templates.length === 0 ? null : this.#templates.map((template) => variables.peek(template));
+  }
+
+  record(context: Context, outcome: SplitOutcome): void {
+    let isHit = false;
+    for (const split of this.#splits) {
+      const text = split.textOf(context, outcome);
+      // A hit carries the headers of the instance that has filled the cache, but not its time.
+      if (text !== null) isHit = split.record(context, text, outcome, split.isOfCache || !isHit) || isHit;
+    }
+  }
+
+  /** Returns the masked value of each split that an attempt has, by name. */
+  labelsOf(context: Context, outcome: Pick<SplitOutcome, 'response' | 'address'>): Readonly<Record<string, string>> {
+    const labels: Record<string, string> = {};
+    for (const split of this.#splits) {
+      const text = split.textOf(context, outcome);
+      if (text !== null) labels[split.name] = split.labelOf(context, text);
+    }
+    return labels;
+  }
+}
+
+class SplitRecorder {
+  readonly name: string;
+  readonly isOfCache: boolean;
+  readonly #header: string | undefined;
+  /** The position among the `splitValues` of an attempt, or -1. */
+  readonly #position: number;
+  readonly #limit: number;
+  readonly #showsPrivate: boolean;
+  /** The values with the smallest ids so far, by their text. */
+  readonly #kept = new Map<string, Value>();
+  #firstLeftOut = Infinity;
+  readonly #previous = new Map<StepMeasurements, Previous>();
+
+  constructor(split: Split, position: number, stepCount: number, showsPrivate: boolean) {
+    this.name = split.name;
+    this.isOfCache = kindOfSplit(split) === 'cache';
+    this.#header = split.header;
+    this.#position = position;
+    this.#limit = valueLimitOf(split.name, stepCount);
+    this.#showsPrivate = showsPrivate;
+  }
+
+  textOf({ splitValues }: Context, { response, address }: Pick<SplitOutcome, 'response' | 'address'>): string | null {
+    if (this.#position >= 0) return splitValues?.[this.#position] ?? null;
+    if (this.#header === undefined) return address;
+    const values = response?.headers(this.#header);
+    if (values === undefined || values.length === 0) return null;
+    return (values.length === 1 ? values[0] : values.join(', ')) || null;
+  }
+
+  labelOf(context: Context, text: string): string {
+    return this.#kept.get(text)?.label ?? this.#masked(context, text);
+  }
+
+  /** Returns whether the value says that a cache has answered. */
+  record(context: Context, text: string, outcome: SplitOutcome, isCompared: boolean): boolean {
+    const { id, label, isHit } = this.#kept.get(text) ?? this.#learn(context, text);
+    const splits = (context.measured.splits ??= new Map());
+    let rows = splits.get(this.name);
+    if (rows === undefined) splits.set(this.name, (rows = new Map()));
+    let row = rows.get(id);
+    if (row === undefined) rows.set(id, (row = createRow(label)));
+    const { isRequest, hasFailed, timedAs, responseMs } = outcome;
+    if (isRequest) row.requests++;
+    if (hasFailed) row.failed++;
+    if (timedAs === 'broken') (row.brokenUs ??= new SparseHistogram()).record(responseMs * 1000);
+    else if (timedAs !== null) row.timesUs.record(responseMs * 1000);
+    if (timedAs === 'unanswered') row.timesUs.unanswered++;
+    if (isCompared && isRequest) this.#compare(context.measured, id, row, outcome);
+    return isHit;
+  }
+
+  #compare(step: StepMeasurements, id: number, row: SplitRow, outcome: SplitOutcome): void {
+    const { hasFailed, timedAs, serviceMs, nowMs } = outcome;
+    const ms = timedAs === 'unanswered' || (timedAs === 'answered' && !hasFailed) ? serviceMs : NaN;
+    let previous = this.#previous.get(step);
+    if (previous === undefined) this.#previous.set(step, (previous = { id, hasFailed, ms, atMs: nowMs }));
+    if (previous.id !== id && nowMs - previous.atMs <= maxPairGapMs) {
+      row.pairs++;
+      if (hasFailed !== previous.hasFailed) row[hasFailed ? 'failedAlone' : 'succeededAlone']++;
+      if (!Number.isNaN(ms + previous.ms)) row.timed++;
+      if (isSlower(ms, previous.ms)) row.slower++;
+      else if (isSlower(previous.ms, ms)) row.quicker++;
+    }
+    previous.id = id;
+    previous.hasFailed = hasFailed;
+    previous.ms = ms;
+    previous.atMs = nowMs;
+  }
+
+  #learn(context: Context, text: string): Value {
+    const id = idOf(text);
+    const isHit = this.isOfCache && isCacheHit(text);
+    if (id >= this.#firstLeftOut) return { id: otherValues, label: '', isHit };
+    const value = { id, label: this.#masked(context, text), isHit };
+    this.#kept.set(text, value);
+    if (this.#kept.size > this.#limit) {
+      const [last, { id: lastId }] = [...this.#kept].reduce((one, other) => (other[1].id > one[1].id ? other : one));
+      this.#kept.delete(last);
+      this.#firstLeftOut = lastId;
+    }
+    return value;
+  }
+
+  #masked(context: Context, text: string): string {
+    // Each character of a header is one byte.
+    const decoded = this.#header === undefined ? text : Buffer.from(text, 'latin1').toString();
+    const masked = context.mask().excerpt(decoded);
+    const shown = this.#showsPrivate ? masked : withoutPrivate(this.name, masked);
+    const { valueLength } = splitLimits;
+    return (shown.length > valueLength ? `${shown.slice(0, valueLength - 1)}…` : shown).toWellFormed();
+  }
+}
+
+const isSlower = (ms: number, otherMs: number): boolean => ms >= otherMs * slower.factor && ms >= otherMs + slower.ms;
+
+/** Returns a whole number above 0 with 52 bits, so that a million values hardly ever hit one of those that are kept. */
+function idOf(text: string): number {
+  const mixed = (hash: number): number => Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d) >>> 0;
+  return 1 + mixed(hashOfText(text)) * 2 ** 20 + (mixed(hashOfText(`\n${text}`)) >>> 12);
+}
