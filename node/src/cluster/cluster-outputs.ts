@@ -68,6 +68,7 @@ export class ClusterOutputs {
       run,
       output: openOutputs(outputs, {
         id: run.id,
+        splits: run.plan.splits ?? [],
         input: () => ({ ...reportInput(current.run), regions: regionsFromStart(current.run) }),
         isReporter: isLeader,
       }),

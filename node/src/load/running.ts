@@ -44,5 +44,5 @@ export const queryWindowMs = async (query: string): Promise<number> =>
   (await import('./run/monitoring/promql.ts')).partsOf(query).windowMs;
 
 // Outputs pass measurements and samples of requests to other tools during the run.
-export { type SampleBatch, samplesHeader } from './generator/sample-recorder.ts';
+export { type SampleBatch, samplesHeaderOf } from './generator/sample-recorder.ts';
 export { type ObservedRun, openOutputs, type Output, type RunOutput } from './run/output.ts';

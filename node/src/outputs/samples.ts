@@ -7,7 +7,7 @@ import { type Clock, sleep } from '../lib/clock.ts';
 import { TuttiError } from '../lib/errors.ts';
 import type { Log } from '../lib/log.ts';
 import { formatCount, formatCounted } from '../lib/text/format-number.ts';
-import { type Output, type RunOutput, type SampleBatch, samplesHeader } from '../load/running.ts';
+import { type Output, type RunOutput, type SampleBatch, samplesHeaderOf } from '../load/running.ts';
 
 /** Rows wait in memory up to this size, which is about 100,000 of them. */
 const maxWaitingBytes = 16 * 1024 * 1024;
@@ -33,6 +33,8 @@ export interface SamplesFile {
   };
   /** The size of the file when it was opened. */
   readonly bytes: number;
+  /** What to write before the first row. */
+  readonly header: string;
   /** The size that the file must not exceed, and what to say when it is reached. */
   readonly limit?: { readonly bytes: number; readonly why: string };
 }
@@ -51,12 +53,22 @@ export async function samplesToFile(path: string, options: SamplesOptions): Prom
       `--samples: ${path} holds something other than samples: choose another file, or delete this one`,
     );
   let replace = constants.O_TRUNC;
-  return ({ id }) => {
+  let lastHeader = '';
+  return (run) => {
+    const header = samplesHeaderOf(run);
+    // A later plan with other splits has other columns.
+    const isHeaderNew = header !== lastHeader;
+    lastHeader = header;
     // Without O_NONBLOCK, a pipe that nobody reads would keep this process from ever ending.
     const flags = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | constants.O_NONBLOCK | replace;
     replace = 0;
-    const opening = open(path, flags).then(async (handle) => ({ path, handle, bytes: (await handle.stat()).size }));
-    const writer = new SamplesWriter(id, () => opening, options);
+    const opening = open(path, flags).then(async (handle) => ({
+      path,
+      handle,
+      bytes: (await handle.stat()).size,
+      header: isHeaderNew ? header : '',
+    }));
+    const writer = new SamplesWriter(run.id, () => opening, options);
     // A run without requests still leaves a file with the header.
     const ready = opening.then(() => writer.onSamples({ csv: new Uint8Array(), rows: 0 }), refuse);
     return { ready, onSamples: writer.onSamples, close: () => writer.close() };
@@ -81,7 +93,7 @@ export async function samplesToFolder(folder: SamplesFolder, options: SamplesOpt
     throw new TuttiError('SETTINGS_INVALID', message, { cause: error });
   });
   const why = `${directory} has reached SAMPLES_MAX_MIB, ${maxMib} MiB; move its files away, or raise the limit`;
-  const create = async (runId: string): Promise<SamplesFile> => {
+  const create = async (runId: string, header: string): Promise<SamplesFile> => {
     await mkdir(directory, { recursive: true });
     const names = (await readdir(directory)).filter((name) => name.endsWith('.csv.gz'));
     let freeBytes = maxMib * 1024 * 1024;
@@ -93,9 +105,9 @@ export async function samplesToFolder(folder: SamplesFolder, options: SamplesOpt
       directory,
       `${parts.map((part) => part.replace(/[^\w.-]/g, '_').slice(0, 100)).join('-')}.csv.gz`,
     );
-    return { path, handle: await open(path, 'ax'), bytes: 0, limit: { bytes: freeBytes, why } };
+    return { path, handle: await open(path, 'ax'), bytes: 0, header, limit: { bytes: freeBytes, why } };
   };
-  return ({ id }) => new SamplesWriter(id, () => create(id), options);
+  return (run) => new SamplesWriter(run.id, () => create(run.id, samplesHeaderOf(run)), options);
 }
 
 /**
@@ -154,7 +166,7 @@ export class SamplesWriter implements RunOutput {
     if (this.#emptyCells > 0)
       log.warn(
         { run: this.#runId, emptyCells: this.#emptyCells },
-        `left ${formatCounted(this.#emptyCells, 'cell')} of the samples' url and reason columns empty, because masking ` +
+        `left ${formatCounted(this.#emptyCells, 'cell')} of the samples' urls, reasons and splits empty, because masking ` +
           'their secrets would have slowed the load; raise GENERATORS, or add machines',
       );
     const closed = Promise.resolve(this.#writing)
@@ -165,8 +177,10 @@ export class SamplesWriter implements RunOutput {
 
   async #writeWaiting(): Promise<void> {
     try {
-      if (this.#file === null) this.#fileBytes = (this.#file = await this.#open()).bytes;
-      if (this.#fileBytes === 0) await this.#write(this.#file, Buffer.from(samplesHeader));
+      if (this.#file === null) {
+        this.#fileBytes = (this.#file = await this.#open()).bytes;
+        if (this.#file.header !== '') await this.#write(this.#file, Buffer.from(this.#file.header));
+      }
       while (this.#waiting.length > 0) {
         const batches = this.#waiting.splice(0, batchesPerWrite);
         const csv = Buffer.concat(batches.map((batch) => batch.csv));

@@ -43,7 +43,8 @@ export function thresholdsOn(
   metric: string,
   scope: Scope = {},
 ): readonly ThresholdReport[] {
-  const fits = ({ scenario = scope.scenario, step, region, only }: ThresholdCondition): boolean =>
+  const fits = ({ scenario = scope.scenario, step, region, only, split }: ThresholdCondition): boolean =>
+    split === undefined &&
     (only === undefined || step !== undefined) &&
     scenario === scope.scenario &&
     step === scope.step &&

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type SampleBatch, SampleRecorder, samplesHeader } from '../../../node/src/load/generator/sample-recorder.ts';
+import { type SampleBatch, SampleRecorder, samplesHeaderOf } from '../../../node/src/load/generator/sample-recorder.ts';
 import { createMeasurements } from '../../../node/src/load/measure/merge.ts';
 import type { ObservedRun, Output } from '../../../node/src/load/run/output.ts';
 import { TrafficMask } from '../../../node/src/load/secrets/traffic-mask.ts';
@@ -14,6 +14,7 @@ import { planFor, recordingLog } from '../../integration/load/run/target.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { input } from '../load/result/sample.ts';
 
+const samplesHeader = samplesHeaderOf({});
 const runOf = (id: string): ObservedRun => ({ id, input, isReporter: () => true });
 const row = (text: string): SampleBatch => ({ csv: Buffer.from(`${text}\n`), rows: 1 });
 const options = (): { clock: ManualClock; log: ReturnType<typeof recordingLog> } => ({
@@ -35,7 +36,12 @@ async function write(output: Output, batches: readonly SampleBatch[], id = 'r-1'
 }
 
 const fileWith = (handle: Partial<SamplesFile['handle']>) => (): Promise<SamplesFile> =>
-  Promise.resolve({ path: 'a.csv', bytes: 1, handle: { close: () => Promise.resolve(), ...handle } } as SamplesFile);
+  Promise.resolve({
+    path: 'a.csv',
+    bytes: 1,
+    header: '',
+    handle: { close: () => Promise.resolve(), ...handle },
+  } as SamplesFile);
 
 it.each(['a.csv', 'a.csv.gz'])('%s replaces earlier samples, but no other file', async (name) => {
   const path = join(folderForTest(), name);
@@ -167,6 +173,6 @@ it.each([
   const csv = readFileSync(path, 'utf8').slice(samplesHeader.length);
   const lines = csv.trimEnd().split('\n');
   expect(lines.filter((line) => line.includes(',GET,,'))).toHaveLength(empty);
-  expect(lines[300]).toBe('1970-01-01T00:00:00.005Z,5,r-1,a,only,one,0,GET,http://shop/300?token=***,,,,,,,,');
+  expect(lines[300]).toBe('1970-01-01T00:00:00.005Z,5,r-1,a,only,one,0,GET,http://shop/300?token=***,,,,,,,,,,,,');
   expect(csv).not.toContain('hunter2');
 });

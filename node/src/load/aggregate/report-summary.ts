@@ -90,7 +90,7 @@ function* summarize({ plan, regions, run, loads = [] }: ReportInput): Work<Summa
     yield scenario.steps.length;
   }
   const splits = yield* splitReports(plan, whole, hasBodies);
-  const samples = samplesOf(plan, regions);
+  const samples = samplesOf(plan, regions, whole, hasBodies);
   const usualMs = whole.scenarios.flatMap(({ steps }) =>
     steps.map(({ responseUs }) => (responseUs.count === 0 ? 0 : responseUs.quantile(0.25) / 1_000)),
   );

@@ -142,11 +142,13 @@ export const metricWords = (name: string): string =>
 
 function subjectOf(condition: ThresholdCondition): string {
   const { metric, statistic, status, outcome, error, scenario, step, region, only, fromMs, toMs } = condition;
+  const { split, value } = condition;
   const filter = (status && `with status ${status}`) ?? (outcome && `that ${outcome}`) ?? (error && `with ${error}`);
   const parts = [
     `the ${statistics.get(statistic) ?? statistic} ${metricWords(metric)}`,
     filter && (metric === 'requests' ? filter : `of requests ${filter}`),
     only && `(only ${only})`,
+    split && `for ${value ? `${split} ${value}` : `each ${split}`}`,
     ...Object.entries({ step, scenario: scenario !== step && scenario, region }).map(
       ([kind, name]) => name && `in ${kind} "${name}"`,
     ),
@@ -220,6 +222,7 @@ export function tooManyGaps(condition: ThresholdCondition, report: RunReport): s
 function whyNothing(condition: ThresholdCondition, report: RunReport): string {
   const [gap] = gapsOf(condition, report);
   if (gap !== undefined) return ` (${gap.reason})`;
+  if (condition.split !== undefined && condition.value === undefined) return ' (no request had a value)';
   const isTiming = (name: string): boolean => name.startsWith('serverTiming.');
   const seen = (report.metrics ?? []).flatMap(({ name, count }) => (count > 0 && isTiming(name) ? name : []));
   if (!isTiming(condition.metric) || seen.includes(condition.metric)) return '';

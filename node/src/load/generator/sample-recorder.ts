@@ -1,8 +1,10 @@
+import { getOrAdd } from '../../lib/collections.ts';
 import { csvLine, csvText } from '../../lib/escape/csv.ts';
 import { clip } from '../../lib/text/clip.ts';
 import type { ErrorCategory, Measurements, StepMeasurements } from '../measure/measurements.ts';
 import { statusName } from '../measure/statuses.ts';
 import type { Plan } from '../plan/plan.ts';
+import { isDefaultSplit, kindOfSplit, type SplitKind, splitsOf } from '../plan/splits.ts';
 import type { TrafficMask } from '../secrets/traffic-mask.ts';
 import type { SampledAttempt, SampleWriter } from './scenario/step-protocol.ts';
 
@@ -10,15 +12,22 @@ import type { SampledAttempt, SampleWriter } from './scenario/step-protocol.ts';
 export interface SampleBatch {
   readonly csv: Uint8Array;
   readonly rows: number;
-  /** The URLs and reasons that were left empty, because there was no time to mask them. */
+  /** The URLs, reasons and values of splits that were left empty, because there was no time to mask them. */
   readonly emptyCells?: number;
 }
 
-export const samplesHeader =
-  'time,run_ms,run_id,node,scenario,step,user,method,url,status,error,reason,response_ms,service_ms,bytes_sent,bytes_received,trace_id\n';
+const fixedColumns =
+  'time,run_ms,run_id,node,scenario,step,user,method,url,status,error,reason,response_ms,service_ms,bytes_sent,bytes_received,trace_id';
+/** The default splits of one kind share a column, since a target rarely sends several such headers. */
+const defaultColumns: readonly SplitKind[] = ['address', 'instance', 'revision', 'cache'];
+
+/** Returns the first line of the samples of a plan. */
+export const samplesHeaderOf = ({ splits = [] }: Pick<Plan, 'splits'>): string =>
+  `${[fixedColumns, ...defaultColumns, ...splits.map(({ name }) => `split_${name}`)].join(',')}\n`;
 
 const batchLength = 64 * 1024;
 const maxTextLength = 1_000;
+const maxKnownValues = 10_000;
 /** Masking costs more than a request, so after this many texts in a second it gets only this much processor time. */
 const masking = { texts: 200, ms: 200 };
 
@@ -51,6 +60,11 @@ interface StepCells {
 export class SampleRecorder implements SampleWriter {
   readonly #options: SampleRecorderOptions;
   readonly #steps = new Map<StepMeasurements, StepCells>();
+  /** The column of each split, by its name. */
+  readonly #splitColumns: ReadonlyMap<string, number>;
+  readonly #columnCount: number;
+  /** The cells of the values of splits, by their text. */
+  readonly #values = new Map<string, MaskedCell>();
   #csv = '';
   #rows = 0;
   #emptyCells = 0;
@@ -64,6 +78,13 @@ export class SampleRecorder implements SampleWriter {
   constructor(plan: Plan, measurements: Measurements, options: SampleRecorderOptions) {
     this.#options = options;
     this.#offsetMs = options.unixMs() - options.nowMs();
+    this.#columnCount = defaultColumns.length + (plan.splits?.length ?? 0);
+    this.#splitColumns = new Map(
+      splitsOf(plan).map((split, at) => [
+        split.name,
+        isDefaultSplit(split.name) ? defaultColumns.indexOf(kindOfSplit(split)!) : defaultColumns.length + at,
+      ]),
+    );
     for (const [index, scenario] of plan.scenarios.entries()) {
       for (const [row, { name }] of scenario.steps.entries()) {
         this.#steps.set(measurements.scenarios[index]!.steps[row]!, {
@@ -88,7 +109,7 @@ export class SampleRecorder implements SampleWriter {
     if (request !== undefined && request.method !== this.#method.text)
       this.#method = { text: request.method, cell: csvText(request.method) };
     const sent = `${attempt.user},${request === undefined ? '' : this.#method.cell},${url ?? ''}`;
-    this.#csv += `${when},${cells.names},${sent},${outcome},${times},${bytes},${sample.traceId ?? ''}\n`;
+    this.#csv += `${when},${cells.names},${sent},${outcome},${times},${bytes},${sample.traceId ?? ''},${this.#splitCells(attempt)}\n`;
     this.#rows++;
     if (this.#csv.length >= batchLength) this.flush();
   }
@@ -101,6 +122,16 @@ export class SampleRecorder implements SampleWriter {
     this.#rows = 0;
     this.#emptyCells = 0;
     this.#offsetMs = unixMs() - nowMs();
+  }
+
+  #splitCells(attempt: SampledAttempt): string {
+    const cells = new Array<string>(this.#columnCount).fill('');
+    for (const { name, text, labelOf } of attempt.sample!.splits ?? []) {
+      if (this.#values.size === maxKnownValues) this.#values.clear();
+      const known = getOrAdd(this.#values, `${name} ${text}`, () => ({ text: '', cell: '' }));
+      cells[this.#splitColumns.get(name)!] ||= this.#maskedCell(known, text, attempt, labelOf);
+    }
+    return cells.join(',');
   }
 
   #timeText(atMs: number): string {

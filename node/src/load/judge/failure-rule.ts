@@ -13,7 +13,10 @@ const minFailuresOfBrokenStep = 10;
 
 /** Returns whether a threshold says how many failures the plan accepts. */
 export const limitsFailures = (threshold: Threshold): boolean =>
-  (threshold.metric === 'failedRequests' || threshold.metric === 'failedIterations') && isUpperLimit(threshold);
+  (threshold.metric === 'failedRequests' || threshold.metric === 'failedIterations') &&
+  isUpperLimit(threshold) &&
+  // A split leaves out the steps without any value, which may be those that only fail.
+  threshold.split === undefined;
 
 /** Judges one class of step. `isOnlyAttempt` says that nothing else of the failed step succeeded, so one failure decides. */
 export const breaksClass = ({ failed, attempts }: Failures, allowedShare: number, isOnlyAttempt: boolean): boolean =>

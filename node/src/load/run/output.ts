@@ -1,8 +1,9 @@
 import type { SampleBatch } from '../generator/sample-recorder.ts';
 import type { ReportInput } from '../aggregate/report-input.ts';
+import type { Plan } from '../plan/plan.ts';
 
 /** A run as an output sees it, on one machine alone or on a node of a cluster. */
-export interface ObservedRun {
+export interface ObservedRun extends Pick<Plan, 'splits'> {
   readonly id: string;
   /** Returns the measurements so far, merged across all nodes. */
   readonly input: () => ReportInput;

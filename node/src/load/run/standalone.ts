@@ -36,7 +36,8 @@ export async function runStandalone(options: StandaloneOptions): Promise<RunRepo
     options.log.warn({}, 'no standby load is sent, because this command ends with the run; use a cluster (tutti node)');
   const run = new StandaloneRun(options);
   options.onCreated?.(run);
-  const output = openOutputs(options.outputs ?? [], { id: run.id, input: () => run.input(), isReporter: () => true });
+  const observed = { id: run.id, splits: options.plan.splits ?? [], input: () => run.input(), isReporter: () => true };
+  const output = openOutputs(options.outputs ?? [], observed);
   try {
     if (options.outputs !== undefined)
       await output.ready?.catch((error: unknown) => {

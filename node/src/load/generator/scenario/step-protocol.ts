@@ -12,7 +12,7 @@ import type { UserState } from './users/user-state.ts';
 import type { Variables } from './values/variables.ts';
 import type { Subject } from '../../syntax/expression/subject.ts';
 import type { MetricSink } from './metrics/metric-sink.ts';
-import type { Splitter } from './metrics/splitter.ts';
+import type { Splitter, SplitText } from './metrics/splitter.ts';
 import type { HasExtras } from '../../measure/extras.ts';
 import type { Call } from '../../plan/steps.ts';
 import type { StepRecorder } from './sent/step-recorder.ts';
@@ -59,6 +59,7 @@ export interface RequestSample {
   bytesSent?: number;
   bytesReceived?: number;
   traceId?: string | undefined;
+  splits?: readonly SplitText[] | undefined;
 }
 
 export type SampledAttempt = Pick<StepContext, 'measured' | 'plannedMs' | 'user' | 'sample' | 'mask'>;

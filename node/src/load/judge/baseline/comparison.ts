@@ -42,8 +42,9 @@ function whyNotCompared(report: RunReport, { kind, obstacle, regions }: Comparis
   }
   const { thresholds = [], skippedThresholds = [] } = report;
   const ofBaseline = thresholds.filter((each) => each.kind === 'baseline');
-  // One region may miss a rare step, or send none of a load.
-  const scopeOf = ({ condition }: ThresholdReport): string => JSON.stringify({ ...condition, region: undefined });
+  // One region may miss a rare step, or send none of a load, and one value of a split may have no times.
+  const scopeOf = ({ condition }: ThresholdReport): string =>
+    JSON.stringify({ ...condition, region: undefined, value: undefined });
   const judged = new Set(ofBaseline.filter(({ passed, isExempt }) => passed !== null || isExempt).map(scopeOf));
   const empty = skippedThresholds[0] ?? ofBaseline.find((each) => !judged.has(scopeOf(each)));
   return empty === undefined ? null : `the threshold ${empty.text} compared nothing`;

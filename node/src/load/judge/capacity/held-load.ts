@@ -286,7 +286,7 @@ const statistics = ['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const;
  */
 function fails(threshold: Threshold, { plan, periodOf }: Ramp, window: TimeSpan): boolean {
   const { metric, statistic, limit, region, status, outcome, fromMs = 0, toMs = Infinity } = threshold;
-  if (!isUpperLimit(threshold) || (region ?? status ?? outcome) !== undefined) return false;
+  if (!isUpperLimit(threshold) || (region ?? status ?? outcome ?? threshold.split) !== undefined) return false;
   if (window.fromMs < fromMs || window.toMs > toMs) return false;
   const isChosen = plan.scenarios.flatMap((scenario) =>
     scenario.steps.map((each) => choosesScenario(threshold, scenario) && choosesStep(threshold, each)),

@@ -46,7 +46,8 @@ const isFiltered = ({ status, error, outcome }: ThresholdCondition): boolean =>
   (status ?? error ?? outcome) !== undefined;
 
 function explain({ condition, actual, limit }: ThresholdReport, report: RunReport): readonly Note[] {
-  if (condition === undefined || actual === null) return [];
+  // What happened to a whole step need not explain one value of a split.
+  if (condition === undefined || actual === null || condition.split !== undefined) return [];
   const { metric, operator, region, fromMs = 0, toMs = Infinity } = condition;
   const isInWindow = (time: TimeSpan): boolean => overlap(time, { fromMs, toMs });
   const outages = (report.outages ?? []).filter((each) => isInWindow(each) && each.region === (region ?? each.region));

@@ -8,6 +8,7 @@ export function thresholdId(threshold: Threshold | BaselineThreshold): string {
   const { baseline, fromMs, toMs } = threshold;
   const limit = baseline ? [baseline.factor, baseline.offset] : (threshold as Threshold).limit;
   const filters = [only, each, status && describeStatus(status), outcome, error, fromMs, toMs];
-  const hash = hashOfText(JSON.stringify([metric, statistic, operator, limit, scenario, step, region, ...filters]));
+  const scope = [scenario, step, region, threshold.split, threshold.value];
+  const hash = hashOfText(JSON.stringify([metric, statistic, operator, limit, ...scope, ...filters]));
   return hash.toString(16).padStart(8, '0');
 }

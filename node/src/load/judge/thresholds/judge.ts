@@ -14,8 +14,8 @@ import { isLowerBound, type Histogram } from '../../measure/histogram/histogram.
 import { meanWith, quantilesWith } from '../../measure/histogram/percentiles.ts';
 import { rulesOf } from '../../result/compat/counting-rules.ts';
 import type { RunReport, ThresholdReport } from '../../result/schema/report.ts';
-import { addSample, createSample, type JudgedPlan, type Sample } from './sample.ts';
-import type { samplesOf, SampledThreshold } from './windows.ts';
+import { addSample, createSample, type JudgedPlan, type Sample, type SampledThreshold } from './sample.ts';
+import type { samplesOf } from './windows.ts';
 import type { Schedule } from '../../plan/schedules.ts';
 import { activeMs, type TimeSpan } from '../../result/rates.ts';
 import { covers } from './each.ts';
@@ -69,7 +69,8 @@ export function judgeThresholds(
   return (plan.thresholds ?? []).flatMap((written, index) => {
     if (queryOf(plan, written.metric)) return judgeQueried(written, run);
     const parts = valuesOf(written, samples[index]!, plan, run).map((part): JudgedThreshold => {
-      const { threshold, sample, lengthMs, actual, isExcused } = part;
+      const { threshold, sample, lengthMs, actual, isExcused, missing } = part;
+      if (missing !== undefined) return { ...part, report: { ...judged(part, actual, false).report, missing } };
       const isKnown = durationMs >= (threshold.toMs ?? Infinity) || !isKnownOnlyAtEnd(threshold);
       const isJudged = settled ? !isExcused : actual !== null && isKnown && !isUndecided(threshold, sample, lengthMs);
       const result = judged(part, actual, isJudged ? passes(threshold, sample, actual) : null);
@@ -166,7 +167,7 @@ export function valuesOf(
   { durationMs, settled, loads }: JudgedRun,
 ): readonly Value[] {
   const window = { fromMs: written.fromMs ?? 0, toMs: Math.min(written.toMs ?? Infinity, durationMs) };
-  const values = parts.map(({ threshold, sample: ended, recordedBy }) => {
+  const values = parts.map(({ threshold, sample: ended, recordedBy, missing }) => {
     const counts = (at: number): boolean => covers(threshold, scenarios[at]!) && (recordedBy?.includes(at) ?? true);
     const own = loads?.filter(({ schedule }) => schedule.scenarios.some(counts)) ?? [window];
     const sinceMs = Math.max(window.fromMs, Math.min(...own.map(({ fromMs }) => fromMs)));
@@ -174,7 +175,8 @@ export function valuesOf(
     const sample = settled ? ended : withWaiting(threshold, ended);
     // Requests may end after their load, so only a rate needs the load to have been on.
     const hasTime = written.statistic === 'perSecond' ? lengthMs > 0 : window.toMs > window.fromMs;
-    return { threshold, sample, sinceMs, lengthMs, actual: hasTime ? valueOf(threshold, sample, lengthMs) : null };
+    const actual = hasTime ? valueOf(threshold, sample, lengthMs) : null;
+    return { threshold, sample, sinceMs, lengthMs, actual, ...(missing && { missing }) };
   });
   // `each` also reaches a branch that nobody took and a region that a load leaves out. Only a minimum count demands them.
   const demandsAll = written.each !== 'region' && isCountStatistic(written.statistic) && !isUpperLimit(written);

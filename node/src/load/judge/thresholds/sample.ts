@@ -65,6 +65,16 @@ export interface JudgedPlan extends Pick<Plan, 'monitoring'> {
   readonly thresholds?: readonly Threshold[];
 }
 
+/** A threshold, or one part of a threshold with `each`, and the sample by which it is judged. */
+export interface SampledThreshold {
+  readonly threshold: Threshold;
+  readonly sample: Sample;
+  /** For the rate of one of the plan's metrics, the positions of the scenarios that have recorded it. */
+  readonly recordedBy?: readonly number[];
+  /** Why this part fails, whatever its sample says. */
+  readonly missing?: string;
+}
+
 export const createSample = (): Sample => ({
   matching: 0,
   all: 0,

@@ -5,7 +5,9 @@ import { hasWindow, judgedStepsOf } from './allowances.ts';
 import { dilutedSelections, splitByPlan, splitByRegion } from './each.ts';
 import { countsBeginnings, measureRate } from './measure-rate.ts';
 import { measure, measureStragglers } from './measure.ts';
-import { addSample, createSample, type JudgedPlan, partOf, type Sample } from './sample.ts';
+import { addSample, createSample, type JudgedPlan, partOf, type Sample, type SampledThreshold } from './sample.ts';
+import { partsByValue } from './measure-split.ts';
+import { addMeasurements, createMeasurements } from '../../measure/merge.ts';
 import { measureMetric } from './measure-metric.ts';
 import { scenariosWith } from '../../measure/metrics/series.ts';
 
@@ -83,19 +85,27 @@ function addTo(
     add(partOf(sample, only), { ...threshold, only }, plan, measurements);
 }
 
-/** A threshold, or one part of a threshold with `each`, and the sample by which it is judged. */
-export interface SampledThreshold {
-  readonly threshold: Threshold;
-  readonly sample: Sample;
-  /** For the rate of one of the plan's metrics, the positions of the scenarios that have recorded it. */
-  readonly recordedBy?: readonly number[];
-}
-
-/** Returns the parts of each threshold of the plan. A threshold without `each` is its own only part. */
+/**
+ * Returns the parts of each threshold of the plan. A threshold without `each` is its own only part. `whole` is the sum of
+ * the regions, if the caller has it, and `showsPrivate` says how the values of splits are named.
+ */
 export function samplesOf(
   plan: JudgedPlan,
   regions: readonly MeasuredRegion[],
+  whole?: Measurements,
+  showsPrivate = false,
 ): readonly (readonly SampledThreshold[])[] {
+  const byValue = (threshold: Threshold, split: string): readonly SampledThreshold[] => {
+    whole ??= sumOf(plan, regions);
+    const own = regions.filter(({ region }) => region === threshold.region).map((each) => each.measurements);
+    return partsByValue(
+      { ...threshold, split },
+      plan,
+      whole,
+      threshold.region === undefined ? [whole] : own,
+      showsPrivate,
+    );
+  };
   const sampled = (threshold: Threshold, index: number | null): SampledThreshold => {
     const sample = createSample();
     for (const { region, measurements, windows } of regions) {
@@ -111,10 +121,18 @@ export function samplesOf(
   return (plan.thresholds ?? []).map((written) => {
     const parts = splitByPlan(written, plan).flatMap((threshold) => {
       const index = hasWindow(threshold) ? window++ : null;
-      return splitByRegion(threshold, regions).map((part) => sampled(part, index));
+      return splitByRegion(threshold, regions).flatMap((part) =>
+        part.split === undefined ? sampled(part, index) : byValue(part, part.split),
+      );
     });
     // With `each`, most steps have nothing to do with a given metric.
     const recorded = parts.filter(({ sample }) => sample.values !== undefined);
     return recorded.length > 0 ? recorded : parts;
   });
+}
+
+function sumOf(plan: JudgedPlan, regions: readonly MeasuredRegion[]): Measurements {
+  const sum = createMeasurements(plan);
+  for (const { measurements } of regions) addMeasurements(sum, measurements);
+  return sum;
 }

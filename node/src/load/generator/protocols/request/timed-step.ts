@@ -194,6 +194,7 @@ export abstract class TimedStep {
     if (sample !== null) {
       sample.plannedMs = this.plannedMs;
       sample.traceId = traceIdOf(this.request);
+      sample.splits = splitter?.textsOf(this.context, { response, address });
       if (status !== noStatus) sample.status = status;
       if (isTimed) [sample.responseMs, sample.serviceMs] = [ms, nowMs - this.sentAtMs];
     }

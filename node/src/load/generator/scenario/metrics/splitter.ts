@@ -5,6 +5,7 @@ import { withoutPrivate } from '../../../measure/split-values.ts';
 import { createRow, otherValues, type SplitRow } from '../../../measure/splits.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { isCacheHit, kindOfSplit, type Split, splitLimits, splitsOf, valueLimitOf } from '../../../plan/splits.ts';
+import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
 import { parseTemplate, type Template } from '../../../syntax/template.ts';
 import type { Response } from '../../response.ts';
 import type { StepContext } from '../step-protocol.ts';
@@ -28,6 +29,12 @@ export interface SplitOutcome {
   responseMs: number;
   serviceMs: number;
   nowMs: number;
+}
+
+export interface SplitText {
+  readonly name: string;
+  readonly text: string;
+  readonly labelOf: (mask: TrafficMask, text: string) => string;
 }
 
 interface Value {
@@ -79,14 +86,20 @@ export class Splitter {
     }
   }
 
+  /** Lists the values that an attempt has, before they are masked. */
+  textsOf(context: Context, outcome: Pick<SplitOutcome, 'response' | 'address'>): readonly SplitText[] {
+    return this.#splits.flatMap((split) => {
+      const text = split.textOf(context, outcome);
+      return text === null ? [] : { name: split.name, text, labelOf: split.labelOf };
+    });
+  }
+
   /** Returns the masked value of each split that an attempt has, by name. */
   labelsOf(context: Context, outcome: Pick<SplitOutcome, 'response' | 'address'>): Readonly<Record<string, string>> {
-    const labels: Record<string, string> = {};
-    for (const split of this.#splits) {
-      const text = split.textOf(context, outcome);
-      if (text !== null) labels[split.name] = split.labelOf(context, text);
-    }
-    return labels;
+    let mask: TrafficMask | undefined;
+    return Object.fromEntries(
+      this.textsOf(context, outcome).map(({ name, text, labelOf }) => [name, labelOf((mask ??= context.mask()), text)]),
+    );
   }
 }
 
@@ -118,10 +131,6 @@ class SplitRecorder {
     const values = response?.headers(this.#header);
     if (values === undefined || values.length === 0) return null;
     return (values.length === 1 ? values[0] : values.join(', ')) || null;
-  }
-
-  labelOf(context: Context, text: string): string {
-    return this.#kept.get(text)?.label ?? this.#masked(context, text);
   }
 
   /** Returns whether the value says that a cache has answered. */
@@ -164,7 +173,7 @@ class SplitRecorder {
     const id = idOf(text);
     const isHit = this.isOfCache && isCacheHit(text);
     if (id >= this.#firstLeftOut) return { id: otherValues, label: '', isHit };
-    const value = { id, label: this.#masked(context, text), isHit };
+    const value = { id, label: this.labelOf(context.mask(), text), isHit };
     this.#kept.set(text, value);
     if (this.#kept.size > this.#limit) {
       const [last, { id: lastId }] = [...this.#kept].reduce((one, other) => (other[1].id > one[1].id ? other : one));
@@ -174,14 +183,14 @@ class SplitRecorder {
     return value;
   }
 
-  #masked(context: Context, text: string): string {
+  readonly labelOf = (mask: TrafficMask, text: string): string => {
     // Each character of a header is one byte.
     const decoded = this.#header === undefined ? text : Buffer.from(text, 'latin1').toString();
-    const masked = context.mask().excerpt(decoded);
+    const masked = mask.excerpt(decoded);
     const shown = this.#showsPrivate ? masked : withoutPrivate(this.name, masked);
     const { valueLength } = splitLimits;
     return (shown.length > valueLength ? `${shown.slice(0, valueLength - 1)}…` : shown).toWellFormed();
-  }
+  };
 }
 
 const isSlower = (ms: number, otherMs: number): boolean => ms >= otherMs * slower.factor && ms >= otherMs + slower.ms;
