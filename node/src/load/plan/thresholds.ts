@@ -98,6 +98,9 @@ export const mayBeNegative = ({ type }: Figure): boolean => type === 'value' || 
 export const isCountStatistic = (statistic: Statistic): statistic is CountStatistic =>
   (countStatistics as readonly string[]).includes(statistic);
 
+export const isThresholdPart = (name: unknown): name is (typeof thresholdParts)[number] =>
+  (thresholdParts as readonly unknown[]).includes(name);
+
 export const isCountMetric = (metric: unknown): boolean => (countMetrics as readonly unknown[]).includes(metric);
 
 export const conditionSyntax = 'a condition such as "p95 < 500ms", "share < 1%" or "perSecond >= 100"';

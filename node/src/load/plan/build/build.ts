@@ -6,6 +6,7 @@ import type { Path } from '../problems.ts';
 import { iterationSources } from '../rules/data-rules.ts';
 import type { AuthInput } from '../schema/auth.ts';
 import type { PlanInput } from '../schema/schema.ts';
+import { buildSplits } from '../schema/splits.ts';
 import { buildThresholds } from '../schema/thresholds.ts';
 import { mapSequences } from '../flow.ts';
 import { variablesReadBy } from '../template/used-variables.ts';
@@ -81,6 +82,8 @@ export function buildPlan(
     ...(config.traceparent && { traceparent: true }),
     ...(config.allowLost !== undefined && { allowedLostShare: config.allowLost }),
     ...(config.traceUrl !== undefined && { traceUrl: config.traceUrl }),
+    ...buildSplits(config.splitBy),
+    ...(!config.defaultSplits && { defaultSplits: false }),
     load,
     ...(standby !== undefined &&
       standby.rps > 0 && { standby: { ratePerSecond: standby.rps, workers: standby.workers } }),

@@ -78,6 +78,8 @@ export function followVariables(plan: PlanDraft, data: PlanTables): PlanVariable
     const used = new Set([followed, ...sets, ...ofHeaders, ...(replacesAuth ? [] : ofAuth)]);
     return data.sets.flatMap(({ name }, position) => (used.has(name) ? [position] : []));
   });
+  // The sets of a split are not added to any scenario, because a split draws no row.
+  checkGeneral(splitTemplates(plan.config));
   return {
     violations: checker.violations,
     names: anywhere.known,
@@ -174,3 +176,8 @@ function customHeaderTemplates(config: PlanDraft['config']): readonly PlacedTemp
     typeof text === 'string' ? [{ path: isText ? path : [...path, name], text }] : [],
   );
 }
+
+export const splitTemplates = (config: PlanDraft['config']): readonly PlacedTemplate[] =>
+  Object.entries(config?.splitBy ?? {}).flatMap(([name, text]) =>
+    typeof text === 'string' ? [{ path: ['config', 'splitBy', name], text }] : [],
+  );

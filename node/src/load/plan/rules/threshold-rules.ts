@@ -7,6 +7,7 @@ import {
   isCountMetric,
   isCountStatistic,
   isKnownOnlyAtEnd,
+  isThresholdPart,
   maxThresholds,
   type MetricType,
   parseCondition,
@@ -115,7 +116,7 @@ function filterViolations(threshold: ThresholdDraft, path: Path, plan: PlanDraft
       path: [...path, 'each'],
       message: 'has no effect on iterations; write "each: scenario" instead',
     });
-  else if (typeof each === 'string' && threshold[each] !== undefined)
+  else if (isThresholdPart(each) && threshold[each] !== undefined)
     violations.push({ path: [...path, 'each'], message: `cannot be combined with ${each}; remove one of them` });
   return violations;
 }

@@ -11,6 +11,7 @@ import { parseCustomHeaders } from '../../syntax/values/headers.ts';
 import { defaultGracefulStopMs, planLimits } from '../limits.ts';
 import { authSchema } from './auth.ts';
 import { checkedText, duration, parsedText, scalarText, share, wholeNumber } from './fields.ts';
+import { defaultSplitsSchema, splitBySchema } from './splits.ts';
 
 const pool = z
   .strictObject({
@@ -160,6 +161,8 @@ export const configSchema = z
       },
       traceUrlProblem,
     ).optional(),
+    splitBy: splitBySchema.optional(),
+    defaultSplits: defaultSplitsSchema.default(true),
     pool: pool.prefault({}),
   })
   .refine(({ traceUrl, traceparent }) => traceUrl === undefined || traceparent, {

@@ -6,6 +6,7 @@ import { parseExpectedStatus, statusSyntax } from '../kinds/expected-status.ts';
 import {
   conditionSyntax,
   builtinMetrics,
+  isThresholdPart,
   maxThresholds,
   outcomes,
   parseCondition,
@@ -49,10 +50,12 @@ const threshold = z
       })
       .optional(),
     each: z
-      .enum(thresholdParts)
+      .string()
       .meta({
-        title: `one of ${thresholdParts.join(', ')}`,
-        description: 'Checks every step, scenario or region separately.',
+        title: `one of ${thresholdParts.join(', ')}, or a name under config.splitBy`,
+        description: 'Checks every step, scenario, region or value of a split separately.',
+        hasSyntax: true,
+        examples: [...thresholdParts],
       })
       .optional(),
     status: z
@@ -109,7 +112,7 @@ export function buildThresholds(
 }
 
 function buildThreshold(
-  { metric, expect, from, to, abortOnFail, ...rest }: ThresholdInput,
+  { metric, expect, each, from, to, abortOnFail, ...rest }: ThresholdInput,
   type: MetricType | undefined,
 ): Threshold | Omit<BaselineThreshold, 'position'> {
   const condition = parseCondition(expect, type);
@@ -120,6 +123,7 @@ function buildThreshold(
     ...(Object.fromEntries(Object.entries(rest).filter(([, value]) => value !== undefined)) as Partial<
       Omit<Threshold, 'limit'>
     >),
+    ...(each !== undefined && (isThresholdPart(each) ? { each } : { split: each })),
     ...(from !== undefined && from > 0 && { fromMs: from }),
     ...(to !== undefined && { toMs: to }),
     ...(abortOnFail && { abortOnFail }),
