@@ -26,19 +26,14 @@ ${more}`);
 /** Runs the real generator against a site whose requests are numbered from 0. */
 export function runOf(plan: Plan, answerTo: (number: number, path: string) => Answer): SimulatedRun {
   let count = 0;
-  // A request is asked for its time and for its answer, in either order.
-  let pending: { answer: Answer; asked: number } | null = null;
-  const current = (request: string): Answer => {
-    if (pending === null || pending.asked === 2)
-      pending = { answer: answerTo(count++, request.split(' ')[1]!), asked: 0 };
-    pending.asked++;
-    return pending.answer;
-  };
+  // The site asks for the answer to a request, and then for its time.
+  let latest: Answer = {};
   return runAgainst(
     {
-      responseMs: (_, request) => current(request).ms ?? 20,
+      responseMs: () => latest.ms ?? 20,
       answer(_, request) {
-        const { status = 200, headers = {} } = current(request);
+        latest = answerTo(count++, request.split(' ')[1]!);
+        const { status = 200, headers = {} } = latest;
         const lines = Object.entries(headers).flatMap(([name, value]) =>
           value === undefined ? [] : `${name}: ${value}`,
         );

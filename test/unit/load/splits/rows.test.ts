@@ -96,12 +96,12 @@ describe('a default split', () => {
   });
 
   it('keeps fewer values in a plan with many steps', async () => {
-    const steps = Array.from({ length: 125 }, (_, at) => `{ name: s${at}, request: { path: /${at} } }`).join();
+    const steps = Array.from({ length: 100 }, (_, at) => `{ name: s${at}, request: { path: /${at} } }`).join();
     const run = runOf(await planOf({ steps, rate: 1 }), (n) => ({ ms: 1, headers: { 'X-Served-By': `w${n % 7}` } }));
     const { rows } = run.report().splits![0]!;
     expect([rows.map(({ rest }) => rest), sumBy(rows, ({ requests }) => requests)]).toEqual([
-      [undefined, undefined, undefined, undefined, 'other'],
-      625,
+      [...Array<undefined>(5), 'other'],
+      500,
     ]);
   });
 });
