@@ -19,6 +19,9 @@ import { checkPlanHere } from '../../../node/src/load/validate/check-plan.ts';
 import type { Plan } from '../../../node/src/load/plan/plan.ts';
 import type { GeneratorsListener } from '../../../node/src/load/run/generators/generators.ts';
 import { Relay } from '../../../node/src/load/run/generators/relay.ts';
+import { Splitter } from '../../../node/src/load/generator/scenario/metrics/splitter.ts';
+import { splitLimits } from '../../../node/src/load/plan/splits.ts';
+import { TrafficMask } from '../../../node/src/load/secrets/traffic-mask.ts';
 import { LeaderConsensus, regionOf, sessionOf } from './leader-consensus.ts';
 
 /** Iterations per second on each node. */
@@ -300,9 +303,13 @@ const countsOf = (number: number) => ({
   books: { ...zeroCounts(), fired: nodeRate, answered: nodeRate },
 });
 
-/** A second of log-normal response times around 20 ms, with one failure and one of the slowest requests so far. */
+/**
+ * A second of log-normal response times around 20 ms, with one failure and one of the slowest requests so far.
+ * Each header by which the plan splits has as many values as a run keeps.
+ */
 function sampleMeasurements(plan: Plan, seed: number): EncodedMeasurements {
   const measurements = createMeasurements(plan);
+  const splitter = plan.splits && new Splitter(plan);
   let state = seed;
   const random = (): number => (state = (state * 48_271) % 2_147_483_647) / 2_147_483_647;
   const normal = (): number => Math.sqrt(-2 * Math.log(random())) * Math.cos(2 * Math.PI * random());
@@ -328,6 +335,20 @@ function sampleMeasurements(plan: Plan, seed: number): EncodedMeasurements {
         for (const [name, us] of Object.entries(byPhase))
           (step.phasesUs[phases.indexOf(name as Phase)] ??= new SparseHistogram()).record(us);
         scenario.durationUs.record(serviceUs * scenario.steps.length);
+        const value = `shop-7d9f8b6c5d-x2v${Math.floor(random() * splitLimits.values)}`;
+        splitter?.record(
+          { measured: step, mask: () => new TrafficMask(), splitValues: null },
+          {
+            response: { headers: (name) => (plan.splits!.some(({ header }) => header === name) ? [value] : []) },
+            address: null,
+            isRequest: true,
+            hasFailed: request === 0,
+            timedAs: 'answered',
+            responseMs: (serviceUs + lateUs) / 1_000,
+            serviceMs: serviceUs / 1_000,
+            nowMs: request,
+          },
+        );
       }
     }
   }

@@ -3,7 +3,7 @@ import { binsOf } from '../measure/histogram/log-histogram.ts';
 import { lowerBounds, percentiles } from '../measure/histogram/percentiles.ts';
 import type { Measurements } from '../measure/measurements.ts';
 import { rowWithoutValue, valueNames } from '../measure/split-values.ts';
-import { addRows, otherValues, type SplitRow, type SplitRows } from '../measure/splits.ts';
+import { addRows, otherValues, type SplitRow, type SplitRows } from '../measure/split-rows.ts';
 import { isMeasured } from '../plan/metrics.ts';
 import { isDefaultSplit, kindOfSplit, type Split, splitsOf } from '../plan/splits.ts';
 import { isResources } from '../plan/step-classes.ts';

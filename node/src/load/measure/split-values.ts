@@ -2,7 +2,7 @@ import { isDefaultSplit } from '../plan/splits.ts';
 import { coarsen, type LogHistogram, withCounts } from './histogram/log-histogram.ts';
 import { SparseHistogram } from './histogram/sparse-histogram.ts';
 import type { Measurements, StepMeasurements } from './measurements.ts';
-import { addRow, createRow, otherValues, saferLabel, type SplitRow } from './splits.ts';
+import { addRow, createRow, otherValues, saferLabel, type SplitRow } from './split-rows.ts';
 import { together } from './histogram/histogram.ts';
 import { groupBy } from '../../lib/collections.ts';
 

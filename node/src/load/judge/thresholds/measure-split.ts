@@ -1,7 +1,7 @@
 import { formatCounted } from '../../../lib/text/format-number.ts';
 import type { Measurements } from '../../measure/measurements.ts';
 import { rowWithoutValue, valueNames } from '../../measure/split-values.ts';
-import { addRow, addRows, createRow, otherValues, type SplitRow, type SplitRows } from '../../measure/splits.ts';
+import { addRow, addRows, createRow, otherValues, type SplitRow, type SplitRows } from '../../measure/split-rows.ts';
 import { choosesScenario } from '../../plan/metrics.ts';
 import { splitLimits } from '../../plan/splits.ts';
 import { choosesStep } from '../../plan/step-classes.ts';

@@ -4,6 +4,7 @@ import { coarseBucketOf, coarseMiddleOf, emptyLogHistogram, type LogHistogram } 
 /** How many numbers precede the buckets in the encoded form. */
 const headLength = 5;
 const lastBucket = coarseBucketOf(wholeOf(Infinity));
+const farAway = 1_000_000;
 
 /**
  * A histogram of microseconds with the wide buckets of `LogHistogram`. Every step has one for each phase, so it must be
@@ -98,25 +99,17 @@ export class SparseHistogram {
 
   /** Decodes a non-empty histogram from the result of `encode`. Returns null for any other input. */
   static decode(encoded: unknown): SparseHistogram | null {
-    if (!Array.isArray(encoded) || encoded.length < headLength || encoded.length % 2 === 0) return null;
-    if (!encoded.every((each) => Number.isSafeInteger(each) && each >= 0)) return null;
+    if (!Array.isArray(encoded) || !encoded.every((each) => Number.isSafeInteger(each) && each >= 0)) return null;
     const numbers = encoded as readonly number[];
+    if (!isEncoded(numbers, 0, numbers.length)) return null;
     const histogram = new SparseHistogram();
-    let zeros = (histogram.count = numbers[0]!);
+    histogram.count = numbers[0]!;
     histogram.unanswered = numbers[1]!;
     histogram.sum = numbers[2]!;
-    const min = (histogram.min = wholeOf(numbers[3]!));
-    const max = (histogram.max = wholeOf(numbers[4]!));
-    let bucket = -1;
-    for (let at = headLength; at < numbers.length; at += 2) {
-      bucket += numbers[at]!;
-      if (numbers[at] === 0 || numbers[at + 1] === 0 || bucket > lastBucket) return null;
-      zeros -= numbers[at + 1]!;
-    }
+    histogram.min = wholeOf(numbers[3]!);
+    histogram.max = wholeOf(numbers[4]!);
     histogram.#encoded = numbers;
-    const first = zeros > 0 ? 0 : numbers[headLength]! - 1;
-    const agrees = zeros >= 0 && first === coarseBucketOf(min) && Math.max(0, bucket) === coarseBucketOf(max);
-    return agrees && min <= max && max <= histogram.sum && histogram.unanswered <= histogram.count ? histogram : null;
+    return histogram;
   }
 
   #expand(): void {
@@ -132,5 +125,46 @@ export class SparseHistogram {
   #increase(bucket: number, count: number): void {
     const buckets = (this.#buckets ??= new Map<number, number>());
     buckets.set(bucket, (buckets.get(bucket) ?? 0) + count);
+  }
+}
+
+/** Returns whether the whole numbers from `from` up to `to` are a result of `encode`. */
+export function isEncoded(numbers: readonly number[], from: number, to: number): boolean {
+  if (to - from < headLength || (to - from) % 2 === 0 || to > numbers.length) return false;
+  const [min, max] = [wholeOf(numbers[from + 3]!), wholeOf(numbers[from + 4]!)];
+  let zeros = numbers[from]!;
+  let bucket = -1;
+  for (let at = from + headLength; at < to; at += 2) {
+    bucket += numbers[at]!;
+    if (numbers[at] === 0 || numbers[at + 1] === 0 || bucket > lastBucket) return false;
+    zeros -= numbers[at + 1]!;
+  }
+  const first = zeros > 0 || to - from === headLength ? 0 : numbers[from + headLength]! - 1;
+  const agrees = zeros >= 0 && first === coarseBucketOf(min) && Math.max(0, bucket) === coarseBucketOf(max);
+  return (
+    agrees && numbers[from]! > 0 && min <= max && max <= numbers[from + 2]! && numbers[from + 1]! <= numbers[from]!
+  );
+}
+
+/** Appends the sum of two encoded histograms, which each lie in a longer list, without creating an object. */
+export function appendSum(
+  into: number[],
+  one: readonly number[],
+  [oneFrom, oneTo]: readonly [number, number],
+  other: readonly number[],
+  [otherFrom, otherTo]: readonly [number, number],
+): void {
+  for (let at = 0; at < 3; at++) into.push(one[oneFrom + at]! + other[otherFrom + at]!);
+  into.push(Math.min(one[oneFrom + 3]!, other[otherFrom + 3]!), Math.max(one[oneFrom + 4]!, other[otherFrom + 4]!));
+  let oneAt = oneFrom + headLength;
+  let otherAt = otherFrom + headLength;
+  // The distances of the next buckets from the last one that was appended.
+  let oneGap = oneAt < oneTo ? one[oneAt]! : farAway;
+  let otherGap = otherAt < otherTo ? other[otherAt]! : farAway;
+  while (oneAt < oneTo || otherAt < otherTo) {
+    const gap = Math.min(oneGap, otherGap);
+    into.push(gap, (oneGap === gap ? one[oneAt + 1]! : 0) + (otherGap === gap ? other[otherAt + 1]! : 0));
+    if ((oneGap -= gap) === 0) oneGap = (oneAt += 2) < oneTo ? one[oneAt]! : farAway;
+    if ((otherGap -= gap) === 0) otherGap = (otherAt += 2) < otherTo ? other[otherAt]! : farAway;
   }
 }

@@ -2,7 +2,8 @@ import { hashOfText } from '../../../../lib/text/hash.ts';
 import { SparseHistogram } from '../../../measure/histogram/sparse-histogram.ts';
 import type { StepMeasurements } from '../../../measure/measurements.ts';
 import { withoutPrivate } from '../../../measure/split-values.ts';
-import { createRow, otherValues, type SplitRow } from '../../../measure/splits.ts';
+import { createRow, otherValues, type SplitRow } from '../../../measure/split-rows.ts';
+import { StepSplits } from '../../../measure/splits.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { isCacheHit, kindOfSplit, type Split, splitLimits, splitsOf, valueLimitOf } from '../../../plan/splits.ts';
 import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
@@ -136,7 +137,7 @@ class SplitRecorder {
   /** Returns whether the value says that a cache has answered. */
   record(context: Context, text: string, outcome: SplitOutcome, isCompared: boolean): boolean {
     const { id, label, isHit } = this.#kept.get(text) ?? this.#learn(context, text);
-    const splits = (context.measured.splits ??= new Map());
+    const splits = (context.measured.splits ??= new StepSplits()).recorded;
     let rows = splits.get(this.name);
     if (rows === undefined) splits.set(this.name, (rows = new Map()));
     let row = rows.get(id);
