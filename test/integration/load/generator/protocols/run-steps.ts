@@ -49,7 +49,8 @@ export async function iterate(plan: Plan, platform: HttpPlatform = {}): Promise<
  */
 export async function startEngine(
   plan: Plan,
-): Promise<{ end(afterMs: number, meanwhile?: () => unknown): Promise<ScenarioMeasurements> }> {
+  platform: HttpPlatform = {},
+): Promise<{ csv(): string; end(afterMs: number, meanwhile?: () => unknown): Promise<ScenarioMeasurements> }> {
   const clock = new ShiftedClock();
   const measurements = createMeasurements(plan);
   let finish = (): void => undefined;
@@ -68,13 +69,14 @@ export async function startEngine(
         if (interval.final) finish();
       },
     },
-    { loop: loopWith(clock.nowMs) },
+    { ...platform, loop: loopWith(clock.nowMs) },
   );
   const startMs = clock.nowMs();
   engine.setTables([{ fromMs: 0, slots: ['a'] }]);
   engine.extendHorizon(plan.durationMs);
   engine.start(startMs, startMs);
   return {
+    csv: () => csv,
     async end(afterMs, meanwhile) {
       const runMs = Math.ceil(clock.nowMs() - startMs);
       engine.drain(runMs, runMs + afterMs);

@@ -71,7 +71,8 @@ export abstract class StepRunner implements StepContext {
   }
 
   get splitter(): StepContext['splitter'] {
-    return this.iteration.scenario.splitter;
+    // The resources of a page differ too much in their hosts and sizes to be compared.
+    return this.step?.part === 'resource' ? null : this.iteration.scenario.splitter;
   }
 
   get retries(): number {
