@@ -82,6 +82,7 @@ export class Variables implements Scope {
   #derivedSecrets: string[] | null = null;
   /** In a round of a parallel loop, the variables around the loop, and the names that the round has read there. */
   #outer: { readonly variables: Variables; readonly read: Set<string> } | null = null;
+  #isPeeking = false;
 
   constructor(sources: VariableSources) {
     this.#sources = sources;
@@ -231,7 +232,9 @@ export class Variables implements Scope {
   peek(template: Template): string | null {
     const { listener, problem, expressionProblem, listsAndNulls, secretReads } = this;
     this.listener = this.listsAndNulls = null;
+    this.#isPeeking = true;
     const text = this.render(template);
+    this.#isPeeking = false;
     const [isSecret, isNull] = [this.secretReads > secretReads, text === 'null' && this.listsAndNulls !== null];
     Object.assign(this, { listener, problem, expressionProblem, listsAndNulls, secretReads });
     if (!text || isNull) return null;
@@ -330,11 +333,12 @@ export class Variables implements Scope {
     return value;
   }
 
-  #inherited(name: string): Entry | undefined {
+  #inherited(name: string, isPeeking = this.#isPeeking): Entry | undefined {
     const own = this.#values.get(name);
     if (own !== undefined || this.#outer === null) return own;
-    this.#outer.read.add(name);
-    const value = this.#outer.variables.#inherited(name);
+    // A read decides where a later `update` goes, which a split must not change.
+    if (!isPeeking) this.#outer.read.add(name);
+    const value = this.#outer.variables.#inherited(name, isPeeking);
     // Another round may replace the value while a request of this round still carries it.
     if (value?.isSecret) this.hide(value.text);
     return value;
