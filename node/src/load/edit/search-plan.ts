@@ -165,7 +165,7 @@ function thresholdsFor(
     return splitByRegion(threshold, regions).map((part) => {
       const { statistic, operator, scenario, step, region } = part;
       const expect = `${statistic} ${operator} ${describeLimit(part)}`;
-      return [part, { ...all[threshold.position!], expect, each: undefined, scenario, step, region }];
+      return [part, { ...all[threshold.position!], expect, each: part.split, scenario, step, region }];
     });
   });
   return parts.flatMap(([threshold, written]) => {

@@ -5,6 +5,7 @@ import type { Plan } from './plan.ts';
 export const splitLimits = {
   /** Of `config.splitBy`. */
   names: 3,
+  nameLength: 40,
   values: 20,
   /** The rows of step and value that one split may have. The leader merges them all, each second. */
   writtenRows: 2_000,

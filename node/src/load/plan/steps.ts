@@ -48,4 +48,5 @@ export {
   textValuesAt,
   textValuesOf,
 } from './template/sent-values.ts';
+export { placeholdersOfSplit, variablesOfSplit } from './template/split-values.ts';
 export { isUnreadAfterStart, templateExpressions, variablesIn, variablesReadBy } from './template/used-variables.ts';

@@ -123,7 +123,7 @@ function describeMonitoring({ monitoring }: Plan): readonly Line[] {
 
 /** Describes what the plan does besides sending its steps once over HTTP/1.1. */
 function describeExtras(plan: Plan): readonly Line[] {
-  const { auth, httpVersion, profile, proxy, scenarios, sets = [], setup, teardown } = plan;
+  const { auth, httpVersion, profile, proxy, scenarios, sets = [], setup, splits, teardown } = plan;
   const steps = sequencesOf(plan).flatMap((each) => each.steps);
   const protocols = [
     httpVersion && (httpVersion === '2' ? 'HTTP/2' : 'HTTP/2 where the server offers it'),
@@ -135,6 +135,10 @@ function describeExtras(plan: Plan): readonly Line[] {
     ...(plan.turnedOff ?? []).map((name): Line => ['off', `"${name}", because its weight or its load is 0`]),
     ...sets.map((_, set): Line => ['data', describeSet(plan, set)]),
     recorded.length > 0 && ['metrics', recorded.map(({ name, type }) => `${name} (${type})`).join(', ')],
+    splits && [
+      'splits',
+      splits.map(({ name, header, value }) => `${name} by ${value ?? `the header ${header!}`}`).join(', '),
+    ],
     ...describeMonitoring(plan),
     steps.some(loadsResources) && ['resources', 'the images, scripts and styles of pages add to these numbers'],
     setup && ['setup', `${describeRequests(setup)} before the load, not counted in the results`],

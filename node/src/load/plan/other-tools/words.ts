@@ -49,6 +49,7 @@ export const ourKeysFor = byWord<readonly string[]>({
   payload: ['body'],
   'dataFile dataFiles feeders': ['dataFile', 'data'],
   order: ['strategy'],
+  'split splits groupBy breakdown breakdownBy dimensions': ['splitBy'],
   'vars env': ['variables'],
   'before init': ['onStart', 'setup'],
   after: ['after', 'onStop', 'teardown'],

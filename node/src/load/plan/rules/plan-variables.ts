@@ -177,7 +177,7 @@ function customHeaderTemplates(config: PlanDraft['config']): readonly PlacedTemp
   );
 }
 
-export const splitTemplates = (config: PlanDraft['config']): readonly PlacedTemplate[] =>
+const splitTemplates = (config: PlanDraft['config']): readonly PlacedTemplate[] =>
   Object.entries(config?.splitBy ?? {}).flatMap(([name, text]) =>
     typeof text === 'string' ? [{ path: ['config', 'splitBy', name], text }] : [],
   );

@@ -27,6 +27,7 @@ import { type Absent, type PlanDraft, type ScenarioDraft, type DraftedDocument, 
 import { loadViolations } from './load-rules.ts';
 import { originViolations } from './origin-rules.ts';
 import { spellingViolations } from './spelling-rules.ts';
+import { splitViolations } from './split-rules.ts';
 import { thresholdViolations } from './threshold-rules.ts';
 import { textsIn } from '../raw-values.ts';
 
@@ -66,6 +67,7 @@ export function ruleViolations(
     ...spellingViolations(document, data, variables.expressions).map(allowingBuild),
     ...countViolations(plan),
     ...loadViolations(document),
+    ...splitViolations(plan),
     ...thresholdViolations(plan),
   ];
 }

@@ -15,6 +15,7 @@ import {
 } from '../thresholds.ts';
 import { metricTypeIn, unknownMetric, isDeclared } from './metric-rules.ts';
 import { isQueried, queriedThresholdViolations } from './monitoring-rules.ts';
+import { splitThresholdViolations } from './split-rules.ts';
 import { type PlanDraft, type ScenarioDraft, type ThresholdDraft, keysIn } from '../draft/draft.ts';
 import { latestEndMs } from '../build/load-times.ts';
 import { sumBy } from '../../../lib/sum.ts';
@@ -44,6 +45,7 @@ export function thresholdViolations(plan: PlanDraft): readonly Violation[] {
     return [
       ...(ofOnly === null ? [] : [{ path: [...path, 'only'], message: ofOnly }]),
       ...filterViolations(threshold, path, plan),
+      ...splitThresholdViolations(threshold, path, plan),
       ...conditionViolations(threshold, path, plan),
       ...(isDeclared(plan, threshold.metric) ? [] : unmeasuredViolations(threshold, path, withStep)),
       ...nameViolations(threshold, path, scenarios),
@@ -197,22 +199,23 @@ function mismatch(metric: string, statistic: Statistic, isAll: boolean): string 
 }
 
 function nameViolations(threshold: ThresholdDraft, path: Path, scenarios: Scenarios): readonly Violation[] {
-  const { scenario, step, metric, status, error } = threshold;
+  const { scenario, step, metric, status, error, each } = threshold;
   const unknown = (key: string, name: string, known: readonly Pick<ScenarioDraft, 'name'>[]): readonly Violation[] => {
-    const names = known.flatMap((each) => each.name ?? []);
+    const names = known.flatMap((one) => one.name ?? []);
     const hint = didYouMean(name, names) ?? `write the name of a ${key} of this plan`;
     return [{ path: [...path, key], message: `no ${key} is named "${clip(name)}"; ${hint}` }];
   };
   const chosen = scenariosOf(threshold, scenarios);
   if (scenario != null && chosen.length === 0) return unknown('scenario', scenario, scenarios);
   if (step == null) return [];
-  const reported = chosen.flatMap((each) => each.reported);
+  const reported = chosen.flatMap((one) => one.reported);
   const named = reported.filter(({ name }) => name === step);
   if (named.length === 0) return unknown('step', step, reported);
-  const isOfGroups = groupMetrics.includes(metric ?? '') && status === undefined && error === undefined;
+  const isSplit = each != null && !isThresholdPart(each);
+  const isOfGroups = groupMetrics.includes(metric ?? '') && status === undefined && error === undefined && !isSplit;
   if (isOfGroups || named.some(({ isGroup }) => !isGroup)) return [];
-  const message = `names a group, which has only ${groupMetrics.join(', ')}, without status and error; name one of its steps`;
-  return [{ path: [...path, 'step'], message }];
+  const has = isSplit ? 'no splits' : `only ${groupMetrics.join(', ')}, without status and error`;
+  return [{ path: [...path, 'step'], message: `names a group, which has ${has}; name one of its steps` }];
 }
 
 const groupMetrics = ['responseTime', 'requests', 'failedRequests'];

@@ -25,6 +25,7 @@ const examples = new Map(
     thinkTime: '{ min: 1s, max: 3s }',
     repeat: '{ times: 3 }',
     cache: '{ ttl: 5m }',
+    splitBy: '{ instance: { header: X-Served-By } }',
     dataFile: '{ path: accounts.csv }',
   }),
 );
@@ -66,6 +67,8 @@ function hintOfKey(path: Path, schema: JsonSchema, input: unknown): string | nul
     return input
       ? 'to let each user keep its cookies, write perUser'
       : 'to start each iteration without cookies, write perIteration';
+  if (parent === 'config' && key === 'splitBy' && (input === false || /^(?:none|off|no)$/i.test(String(input))))
+    return 'to switch the default splits off, write "defaultSplits: false" instead';
   const thresholds = path[0] === 'thresholds' && path.length <= 2 ? translateThresholds(input) : null;
   if (thresholds === null) return null;
   return path.length === 1 ? `write [${thresholds.join(', ')}]` : `write ${thresholds.join(' and ')}`;

@@ -5,6 +5,7 @@ import type { Mistake } from '../mistake.ts';
 import { writtenOrigin } from '../origins.ts';
 import type { Plan } from '../plan.ts';
 import { generalHeaders } from '../template/general-headers.ts';
+import { mayHaveValue } from '../template/split-values.ts';
 import { variablesReadBy } from '../template/used-variables.ts';
 
 /**
@@ -15,6 +16,7 @@ export const idleKeys = (plan: Plan): readonly Mistake[] => [
   ...unsentHeaders(plan),
   ...unusedAddress(plan),
   ...hiddenByColumns(plan),
+  ...emptySplits(plan),
 ];
 
 function unsentHeaders(plan: Plan): readonly Mistake[] {
@@ -60,4 +62,13 @@ function hiddenByColumns(plan: Plan): readonly Mistake[] {
       message: `a column of ${clip(hiding[0]!.name, 200)} hides the variable ${clip(name)}, so its value in "variables", a profile or --var would not be sent; rename or remove one of the two`,
     };
   });
+}
+
+function emptySplits(plan: Plan): readonly Mistake[] {
+  return (plan.splits ?? [])
+    .filter((split) => !mayHaveValue(plan, split))
+    .map(({ name }) => ({
+      keys: ['config', 'splitBy', name],
+      message: `no request would have a value of ${name}, because a split draws no row and is read before each step; use its data set in a step, set its variables in an earlier step of one scenario, or write { header: NAME } for a header of the response`,
+    }));
 }

@@ -49,6 +49,10 @@ export function selectScenarios(original: string, plan: Plan, names: readonly st
   );
   const addresses = sequencesOf(rest).flatMap(({ steps }) => steps.flatMap((step) => requestOf(step)?.path ?? []));
   const idle = idleKeys(rest).map(({ keys }) => keys!);
+  const isIdle = (key: string, name: string): boolean => idle.some((path) => path[1] === key && path[2] === name);
+  const lostSplits = (plan.splits ?? [])
+    .filter(({ name, value }) => needsOthers(value) || isIdle('splitBy', name))
+    .map(({ name }) => name);
   const selected = without(
     text,
     [
@@ -59,13 +63,14 @@ export function selectScenarios(original: string, plan: Plan, names: readonly st
       ...(isShared ? [] : [['load'], ['config', 'workers']]),
       ...lostSets.map(({ name }) => ['data', name]),
       ...(needsOthers(plan.auth) || areAllElsewhere(plan, addresses) ? [['config', 'auth']] : []),
-      ...idleThresholds(plan, isKept, keepsTimes),
+      ...lostSplits.map((name) => ['config', 'splitBy', name]),
+      ...idleThresholds(plan, isKept, keepsTimes, lostSplits),
       ...idle,
     ],
     newPredecessors(document.value, plan, isKept),
   );
   const headers = plan.headers
-    .filter(({ name, value }) => !needsOthers(value) && !idle.some((path) => path[2] === name))
+    .filter(({ name, value }) => !needsOthers(value) && !isIdle('customHeaders', name))
     .map(({ name, value }) => [name, value] as const);
   const hidden = idle.filter(([key]) => key === 'variables').map(([, name]) => name!);
   const lean = withOwnCookies(withoutIdleProfileValues(selected, hidden), rest);
@@ -106,7 +111,7 @@ function withoutIdleProfileValues(text: string, hidden: Path): string {
 export const hasIdleRegions = (plan: Plan): boolean =>
   schedulesOf(plan).some(({ load }) => load.regions?.some(({ weight }) => weight === 0));
 
-/** Returns a test for a general header or `auth` that the `rest` never sends, because it lacks one of its variables. */
+/** Returns a test for a general header, `auth` or a split that needs a variable which the `rest` lacks. */
 function needsOthersCheck(plan: Plan, rest: Plan, lostSets: readonly string[]): (templates: unknown) => boolean {
   const variablesIn = (each: Plan): ReadonlySet<string> =>
     new Set(sequencesOf(each).flatMap((steps) => variablesKnownIn(each, steps)));
@@ -121,7 +126,12 @@ const mayRunIn = (plan: Plan, region: string): boolean =>
   schedulesOf(plan).some(({ load }) => load.regions?.some(({ name }) => name === region) ?? true);
 
 /** Lists the thresholds that would have nothing to judge, and the ends of time windows that the run no longer reaches. */
-function idleThresholds(plan: Plan, isKept: (scenario: number) => boolean, keepsTimes: boolean): readonly Path[] {
+function idleThresholds(
+  plan: Plan,
+  isKept: (scenario: number) => boolean,
+  keepsTimes: boolean,
+  lostSplits: readonly string[],
+): readonly Path[] {
   const written: (Threshold | BaselineThreshold)[] = [...(plan.thresholds ?? [])];
   for (const each of plan.baselineThresholds ?? []) written.splice(each.position, 0, each);
   const schedules = schedulesOf(plan)
@@ -143,7 +153,7 @@ function idleThresholds(plan: Plan, isKept: (scenario: number) => boolean, keeps
       .filter((each) => choosesScenario(threshold, each) && (!isDeclared || mayRecord(plan, metric, each)))
       .flatMap(({ steps, groups = [] }) => [...steps, ...groups])
       .some((row) => choosesStep(threshold, row) && !(isOfStreams && row.kind === 'request' && !row.stream));
-    if (!hasSubject) return [['thresholds', position]];
+    if (!hasSubject || lostSplits.includes(threshold.split ?? '')) return [['thresholds', position]];
     return (toMs ?? 0) > runEndMs ? [['thresholds', position, 'to']] : [];
   });
 }

@@ -2,6 +2,7 @@ import { columnVariables, nodesOf, rowsIn, sequencesOf, wholeFlowOf } from '../f
 import type { FlowNode, Plan, Scenario } from '../plan.ts';
 import { isExpression } from '../../syntax/template.ts';
 import { authFieldsOf, fieldsOf, generalHeaderFields, readsOf, type TextField } from './fields.ts';
+import { placeholdersOfSplit } from './split-values.ts';
 
 /** Lists the variables that the plan uses anywhere, each once. */
 export const variablesIn = (plan: Plan): ReadonlySet<string> =>
@@ -23,9 +24,10 @@ export function isUnreadAfterStart(plan: Plan, { onStart, ...scenario }: Scenari
 
 /** Lists the expressions in the templates of a plan. */
 export const templateExpressions = (plan: Plan): readonly string[] =>
-  allFields(plan).flatMap(({ syntax, placeholders }) =>
-    syntax === 'expression' ? [] : placeholders.filter(isExpression),
-  );
+  [
+    ...allFields(plan).flatMap(({ syntax, placeholders }) => (syntax === 'expression' ? [] : placeholders)),
+    ...(plan.splits ?? []).flatMap(placeholdersOfSplit),
+  ].filter(isExpression);
 
 function allFields(plan: Plan): readonly TextField[] {
   const ofSequences = sequencesOf(plan).flatMap((each) => {

@@ -13,6 +13,7 @@ import { requestMistakes } from './requests.ts';
 import { jsonPathMistakes } from './json-paths.ts';
 import { userRowMistakes } from './user-rows.ts';
 import { laterRowMistakes } from './later-rows.ts';
+import { splitMistakes } from './splits.ts';
 
 /** Lists the reasons to refuse a built plan. */
 export function findMistakes(plan: Plan): readonly Mistake[] {
@@ -30,5 +31,6 @@ export function findMistakes(plan: Plan): readonly Mistake[] {
     ...jsonPathMistakes(plan),
     ...userRowMistakes(plan, uses),
     ...laterRowMistakes(plan, uses),
+    ...splitMistakes(plan, uses),
   ];
 }

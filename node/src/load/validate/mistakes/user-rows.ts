@@ -1,7 +1,7 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { columnVariables, nodesOf, wholeFlowOf, hasNextRow } from '../../plan/flow.ts';
 import type { Plan, Scenario } from '../../plan/plan.ts';
-import { variablesReadBy } from '../../plan/steps.ts';
+import { variablesOfSplit, variablesReadBy } from '../../plan/steps.ts';
 import { countAdvice, perUserAdvice } from '../row-advice.ts';
 import { rowSourcesOf } from '../../schedule/row-sources.ts';
 import { type SequenceUses, readsIn } from '../variable-uses.ts';
@@ -21,17 +21,21 @@ const ofSet = (name: string, problem: string): Mistake => ({
   message: `${problem}; if you mean that, write "per: iteration"`,
 });
 
+const hasAny = (reads: ReadonlySet<string>, names: readonly string[]): boolean => names.some((name) => reads.has(name));
+
 function rowsAfterOnStart(plan: Plan, { sequence, onStart, iteration }: SequenceUses): readonly Mistake[] {
   const { name, data, sets = [], steps, load = plan.load } = sequence;
   if (onStart.length === 0 || (load.model === 'concurrent' && load.iterationsPerUser === 1)) return [];
   const [first, later] = [readsIn(onStart), readsIn(iteration)];
+  // A split would name the row of the iteration, and not the one that the user has logged in with.
+  const ofSplits = new Set((plan.splits ?? []).flatMap((split) => variablesOfSplit(plan, split)));
   const problem = (source: string): string =>
     `"onStart" of "${name}" uses only the first row that a user gets of ${source}, but the steps get another row in each iteration`;
   const ofSets = sets.flatMap((position) => {
     const set = plan.sets![position]!;
     if (set.per === 'user' || hasNextRow(sequence, position) || plan.tables![set.table]!.rowCount === 1) return [];
-    const columns = [...columnVariables(plan, [position])];
-    if (![first, later].every((reads) => columns.some((column) => reads.has(column)))) return [];
+    const names = [...columnVariables(plan, [position])];
+    if (!hasAny(first, names) || !(hasAny(later, names) || hasAny(ofSplits, names))) return [];
     return ofSet(
       set.name,
       `${problem(`the set "${clip(set.name)}"`)}; ${perUserAdvice(plan, position, 'use two sets')}`,
@@ -40,7 +44,9 @@ function rowsAfterOnStart(plan: Plan, { sequence, onStart, iteration }: Sequence
   const table = data && plan.tables![data.table];
   // With a cached step, a user keeps its row of the file.
   if (table === undefined || table.rowCount === 1 || steps.some(({ cacheMs }) => cacheMs !== undefined)) return ofSets;
-  if (!table.columns.some((column) => first.has(column) && later.has(column))) return ofSets;
+  const { columns } = table;
+  const isOnlySplit = hasAny(first, columns) && hasAny(ofSplits, columns) && !hasAny(later, columns);
+  if (!isOnlySplit && !columns.some((column) => first.has(column) && later.has(column))) return ofSets;
   const message = `${problem(clip(table.name, 200))}; replace "dataFile" with a set under "data" that has "per: user"${countAdviceOf(plan, sequence)}`;
   return [...ofSets, { sequence, keys: ['dataFile'], message }];
 }
