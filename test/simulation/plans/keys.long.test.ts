@@ -12,6 +12,7 @@ const notGenerated: Record<string, string> = {
   'they send random bytes': 'config.traceparent step.request.bodySize',
   'they do not change the requests of a run':
     'config.allowLost config.pool config.showBodies config.traceUrl metadata metrics.query monitoring standby',
+  'the trial "split" adds them, and compares the requests': 'config.defaultSplits config.splitBy',
   'the model lacks them': `auth.audience auth.clientId auth.clientSecret auth.form auth.scope auth.tokenUrl config.workers
     auth.header auth.selfSigned data.encoding load.cycleDuration load.eveningDeclineRatio load.mid load.midDeclineRatio load.midSustainRatio
     load.morningRampRatio load.peakSustainRatio step.assertions.max step.assertions.xpath step.request.resources.hosts`,

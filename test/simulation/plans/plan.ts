@@ -131,6 +131,8 @@ export interface Plan {
     gracefulStop: string;
     connections?: string;
     customHeaders?: Record<string, string>;
+    splitBy?: Record<string, string | { header: string }>;
+    defaultSplits?: false;
     /** Stands for a list with the other origin of the target. */
     credentialOrigins?: true;
     auth?: Auth;

@@ -17,7 +17,7 @@ async function expectNoDifference(context: TestContext, from: number, seeds: num
   const { code, stdout, stderr } = await simulate('--from', String(from), '--seeds', String(seeds));
   expect(code, stdout + stderr).toBe(0);
   const notes = ['cluster: ran with timestamps', 'cluster: has the same random arrivals', 'warnings: true'];
-  notes.push('one: was rightly refused');
+  notes.push('one: was rightly refused', 'split: has values, and sends the same');
   notes.push('reading: warns the same', 'reading: refuses the same', 'reading: masks the same');
   for (const note of [...notes, 'release: sends the same']) expect(stdout).toContain(note);
 }

@@ -111,6 +111,31 @@ async function unmarked(runs: Runs): Promise<string[]> {
   return checkWarnings(checkRun(runs.plan, outcome, 1, toleranceMs), outcome, accepted.refusal);
 }
 
+/** Splits by a header, by a column that a scenario may not read, and by a variable that steps may change. */
+async function split(runs: Runs): Promise<string[]> {
+  const { config, data = {}, variables = {} } = runs.plan;
+  const splitBy = {
+    type: { header: 'Content-Type' },
+    row:
+      Object.keys(data)
+        .map((set) => `\${${set}.id}`)
+        .join(' ') || '${user}',
+    value:
+      Object.keys(variables)
+        .map((name) => `\${${name}}`)
+        .join(' ') || '${user}',
+  };
+  const changed = new Runs({ ...runs.plan, config: { ...config, splitBy, defaultSplits: false } }, runs.seed);
+  const [before, after] = [await runs.on(1), await changed.on(1)];
+  const difference = differenceOf(before.exchanges, after.exchanges);
+  check(difference === null, 'a split changes no request', difference!);
+  return [
+    after.report.splits?.some(({ name, steps }) => name === 'row' && steps.length > 0)
+      ? 'has values, and sends the same'
+      : 'sends the same',
+  ];
+}
+
 let previous: Build | undefined;
 const previousBuild = async (): Promise<Build> => (previous ??= await loadBuild(await findRelease(previousRelease)));
 
@@ -160,6 +185,7 @@ export const trials: Readonly<Record<string, Trial>> = {
   several: (runs) => spread(2 + (runs.seed % 2))(runs),
   cluster: spread('cluster'),
   warnings: unmarked,
+  split,
   reading,
   release,
 };
