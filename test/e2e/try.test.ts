@@ -15,6 +15,7 @@ let events: ServerResponse;
 beforeAll(async () => {
   server = createServer((request, response) => {
     if (request.url === '/moved') return void response.writeHead(302, { location: '/' }).end();
+    if (request.url === '/served?by=ann') response.setHeader('X-Served-By', 'shop-b');
     if (request.url === '/locked') return void response.writeHead(409).end('the issue is locked');
     if (request.url === '/long') return void response.end(JSON.stringify({ text: 'a '.repeat(900), orderId: 7 }));
     if (request.url === '/events') {
@@ -70,6 +71,35 @@ ${steps}`,
   );
 
 const withoutTimes = (text: string): string => text.replace(/ +[\d.]+ m?s\b/g, ' …').replace(/http:\/\/[\d.:]+/g, '…');
+
+it('tutti try shows the values of the written splits, without secrets', async () => {
+  const plan = planFile(
+    mkdtempSync(join(directory, 'plan-')),
+    `config:
+  baseUrl: http://127.0.0.1:${(server.address() as AddressInfo).port}
+  duration: 5h
+  splitBy: { instance: { header: X-Served-By }, tenant: '\${account.tenant}', note: '\${note}' }
+load: { model: rps, target: 1 }
+data: { account: { rows: [{ name: ann, tenant: north }] } }
+setup: [{ name: prepare, request: { path: / } }]
+scenarios:
+  - name: member
+    steps:
+      - name: log in
+        request: { path: /login }
+        extract:
+          - { type: jsonPath, name: token, jsonPath: $.token }
+          - { type: regex, name: note, regex: '(top-secret-1)' }
+      - { name: look, request: { path: '/served?by=\${account.name}' } }
+`,
+  );
+  const { code, stdout, stderr } = await tutti(['try', plan]);
+  expect(code, stderr).toBe(0);
+  expect(stdout.match(/splits: .*/g)).toEqual([
+    'splits: instance has no value, tenant = north, note has no value',
+    'splits: instance = shop-b, tenant = north, note = ***',
+  ]);
+});
 
 it('tutti try prints a line for each step, and the traffic of the step that failed; it can skip the pauses', async () => {
   // The test would time out in any of these pauses.

@@ -59,6 +59,7 @@ export const describeStep = (
   ...describeTraffic(step, mask, hasProblem(step) ? shownCharacters.atLength : shownCharacters.brief),
   ...indented([...endOf(step), ...describePhases(step)]),
   ...indented(step.extracted.map((each) => extractedText(each, mask, maxValueLength.verbose))),
+  ...describeSplits(step),
   ...describeMetrics(step, colors),
   ...indented(describeFailure(step, scenario, mask)).map(colors.red),
   '',
@@ -102,13 +103,9 @@ export function summarizeStep(
     }),
   ];
   const line = parts.join('  ').trimEnd();
-  if (failure === null) return [line, ...describeMetrics(step, colors)];
-  return [
-    line,
-    ...describeMetrics(step, colors),
-    ...describeTraffic(step, mask),
-    ...indented(describeFailure(step, scenario, mask)).map(colors.red),
-  ];
+  const lines = [line, ...describeSplits(step), ...describeMetrics(step, colors)];
+  if (failure === null) return lines;
+  return [...lines, ...describeTraffic(step, mask), ...indented(describeFailure(step, scenario, mask)).map(colors.red)];
 }
 
 /** Names the page that has answered, if redirects led to another one than the step asked for. */
@@ -143,6 +140,11 @@ function describeMetrics({ recorded = [] }: TriedStep, colors: Colors): readonly
   const texts = (kind: string): string[] => recorded.filter(({ value }) => typeof value === kind).map(recordedText);
   const values = texts('number').join(', ');
   return [...indented(values === '' ? [] : [values]), ...indented(texts('string')).map(colors.yellow)];
+}
+
+function describeSplits({ splits }: TriedStep): readonly string[] {
+  const values = splits?.map(([name, value]) => (value === null ? `${name} has no value` : `${name} = ${value}`));
+  return indented(values === undefined ? [] : [`splits: ${values.join(', ')}`]);
 }
 
 function extractedText(extracted: ExtractedValue, mask: TrafficMask, length: number): string {

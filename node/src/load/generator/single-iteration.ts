@@ -90,6 +90,7 @@ export interface SingleIteration extends RunInputs, Pick<ProtocolParts, 'plan' |
   readonly signal?: AbortSignal | undefined;
   readonly observer?: FlowObserver;
   readonly transcript?: ProtocolParts['transcript'];
+  readonly splitter?: CompileOptions['splitter'];
   readonly extractorOf?: NonNullable<CompileOptions['extractorOf']>;
 }
 

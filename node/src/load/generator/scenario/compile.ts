@@ -51,6 +51,8 @@ export interface CompileOptions {
   readonly runSecrets?: RunSecrets;
   /** Scenarios to run outside any load. By default, those of the plan run under their loads. */
   readonly scenarios?: readonly Scenario[];
+  /** Splits the requests of these `scenarios`, which otherwise have no splits. */
+  readonly splitter?: Splitter | undefined;
 }
 
 /** Compiles the scenarios of a plan, in order. Throws PLAN_INVALID for a plan that validation would refuse. */
@@ -62,7 +64,7 @@ export function compileScenarios(
   prepareExpressions(plan);
   const secrets = options.runSecrets ?? new RunSecrets(plan);
   const logins = options.scenarios === undefined ? findLogins(plan) : new Map<Scenario, Login>();
-  const splitter = options.scenarios === undefined ? new Splitter(plan) : null;
+  const splitter = options.scenarios === undefined ? new Splitter(plan) : (options.splitter ?? null);
   return (options.scenarios ?? plan.scenarios).map((scenario, index) => {
     const schedule = options.scenarios === undefined ? scheduleOf(plan, index) : null;
     const load = schedule?.load;
@@ -113,7 +115,7 @@ function compileCache(scenario: Scenario, row: number, logins: ReadonlyMap<Scena
   };
 }
 
-type FlowOptions = CompileOptions & Pick<CompiledScenario, 'splitter'>;
+type FlowOptions = Omit<CompileOptions, 'splitter'> & Pick<CompiledScenario, 'splitter'>;
 
 class FlowCompiler {
   readonly #plan: Plan;

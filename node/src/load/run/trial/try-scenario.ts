@@ -19,6 +19,7 @@ import { RecordingClient, type ReceivedResponse, type SentRequest } from './reco
 import { Extractor, whyMissing } from '../../generator/scenario/response/extractor.ts';
 import type { ResponseView } from '../../generator/scenario/response/response-view.ts';
 import type { RecordedValue } from '../../generator/scenario/metrics/metric-sink.ts';
+import { Splitter } from '../../generator/scenario/metrics/splitter.ts';
 import { metricsOf } from '../../measure/extras.ts';
 import { meanOf, totalOf } from '../../measure/metrics/metric-values.ts';
 
@@ -42,6 +43,8 @@ export interface TriedStep {
   readonly extracted: ExtractedValue[];
   /** Its metrics and the server's timings. Absent if it has none. */
   readonly recorded?: readonly RecordedValue[];
+  /** The masked value of each written split, or null where it has none. Absent if the run would not split this attempt. */
+  readonly splits?: readonly (readonly [name: string, value: string | null])[];
   /** Null if the step succeeded. */
   readonly failure: { readonly category: ErrorCategory; readonly reason: string | null } | null;
   readonly failedAssertions: readonly {
@@ -109,6 +112,7 @@ export async function tryScenario(
     onResponse: (response, exchange) => void (attempts.get(exchange)!.exchanges.at(-1)!.response = response),
     refusalOf: (request) => listener.refusalOf?.(request) ?? null,
   });
+  const splits = plan.scenarios.some(({ name }) => name === scenario.name) ? plan.splits : undefined;
   const ended = await iterateOnce({
     ...inputs,
     plan,
@@ -116,6 +120,8 @@ export async function tryScenario(
     client,
     measurements,
     platform: { allowMetadataAddresses },
+    // A trial shows bodies, so it also shows the values that follow their rule.
+    splitter: splits && new Splitter({ ...plan, defaultSplits: false, showBodies: true }),
     transcript: (context, entry) =>
       entry.isAutomatic ? listener.onAutomatic?.(entry) : attempts.get(context)!.transcript.push(entry),
     extractorOf: (step) =>
@@ -142,7 +148,14 @@ export async function tryScenario(
         // Calling `mask()` also adds the step's secrets to the trial's mask, before the listener prints the step.
         const showsSecrets = context.mask() === noMask;
         const outcome = { ...answerOf(measured), ...phasesOf(measured), ...outcomeOf(measured, step, showsSecrets) };
-        listener.onStep({ row, name: step.name, ...attempt, ...outcome, ...recordedIn(measured, plan) });
+        listener.onStep({
+          row,
+          name: step.name,
+          ...attempt,
+          ...outcome,
+          ...recordedIn(measured, plan),
+          ...splitsIn(measured, splits),
+        });
       },
       decided(decision, variables) {
         secrets.maskFor({ variables: variables.export(), secrets: variables.secrets(), headers: [], sent: [] });
@@ -160,6 +173,15 @@ function recordedIn(step: StepMeasurements, { metrics = [] }: Plan): Pick<TriedS
     return { name, type, value: values.failures?.[2] ?? value };
   });
   return recorded.length === 0 ? {} : { recorded };
+}
+
+function splitsIn(step: StepMeasurements, splits: Plan['splits']): Pick<TriedStep, 'splits'> {
+  if (splits === undefined || step.requests === 0) return {};
+  const valueOf = (name: string): string | null => {
+    const [row] = step.splits?.get(name)?.values() ?? [];
+    return row === undefined ? null : row.label || '(one of too many values)';
+  };
+  return { splits: splits.map(({ name }) => [name, valueOf(name)]) };
 }
 
 function answerOf({ statuses, serviceUs, responseBins }: StepMeasurements): Pick<TriedStep, 'status' | 'ms' | 'bins'> {

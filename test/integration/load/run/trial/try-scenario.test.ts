@@ -15,13 +15,19 @@ afterEach(() => {
 async function tried(
   listener: RequestListener,
   steps: readonly object[],
+  config: object = {},
 ): Promise<{ readonly succeeded: boolean; readonly steps: readonly TriedStep[] }> {
   const target = createServer(listener);
   server = target;
   await new Promise<void>((resolve) => target.listen(0, '127.0.0.1', resolve));
   const plan = {
     version: '1.0',
-    config: { baseUrl: `http://127.0.0.1:${(target.address() as AddressInfo).port}`, duration: '1s', timeout: '300ms' },
+    config: {
+      baseUrl: `http://127.0.0.1:${(target.address() as AddressInfo).port}`,
+      duration: '1s',
+      timeout: '300ms',
+      ...config,
+    },
     load: { model: 'rps', target: 1 },
     scenarios: [{ name: 'only', steps }],
   };
@@ -45,6 +51,19 @@ describe('a scenario that is tried', () => {
       '200 200',
       '201 201',
     ]);
+  });
+
+  it('sends the same with a split by a variable that the rounds of a parallel forEach set', async () => {
+    const request = { if: 'item == 3', steps: [{ request: get('/${kind}') }], else: [{ request: get('/first') }] };
+    const round = [request, { set: { kind: 'inner' } }];
+    const { steps } = await tried(
+      (_, response) => response.end(),
+      [{ set: { kind: 'outer' } }, { forEach: { in: '[1, 2, 3]', as: 'item', parallel: 2 }, steps: round }],
+      { timeout: '1m', splitBy: { kind: '${kind}' } },
+    );
+    const paths = steps.map(({ exchanges }) => new URL(exchanges[0]!.request.url).pathname);
+    expect(paths.sort()).toEqual(['/first', '/first', '/outer']);
+    expect(steps.map(({ splits }) => splits)).toEqual(Array(3).fill([['kind', 'outer']]));
   });
 
   it('shows each request, its whole response, its redirects and what was extracted', async () => {
