@@ -230,7 +230,7 @@ describe('a threshold for each value of a split', () => {
     const { thresholds, baselineThresholds, ...rest } = planOf(text);
     const limited = [...thresholds!, { ...baselineThresholds![0]!, limit: 80 }];
     const plan = { ...rest, baselineThresholds: baselineThresholds!, thresholds: limited };
-    const run = { purpose: 'search', ratePerSecond: 8, durationMs: 5_000 } as const;
+    const run = { purpose: 'search', ratePerSecond: 8, durationMs: 5_000, pauseMs: 0 } as const;
     const derived = await planFor(await withRaisedLoad({ text, plan, displayName: 'plan.yaml' }), run, {
       number: 1,
       fromMs: 1_000,
