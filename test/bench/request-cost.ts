@@ -1,8 +1,9 @@
 // Compares the processor time that a request costs in this clone and in a commit, in about ten minutes:
-//   scripts/with-node test/bench/request-cost.ts COMMIT [fixed|rows|journey|text|expression|even|random]... [--seconds 8] [--rounds 3]
+//   scripts/with-node test/bench/request-cost.ts COMMIT [fixed|rows|journey|text|expression|even|random|instances|split]... [--seconds 8] [--rounds 3]
 // Both versions run at the same time on one core, so that a machine whose speed drifts affects them alike. Their sites
 // share another core, and count the requests. Needs Linux, Go and openssl.
-// For `random`, the commit sends even arrivals.
+// For `random`, the commit sends even arrivals. For `instances` and `split`, the site names three instances, and the plan of
+// `split` has a split by a value too, which the commit's lacks.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -33,26 +34,38 @@ const checking = (assertion: object) => ({ steps: [logIn!, { ...listOrders, asse
 
 const atRate = { steps: [{ request: { method: 'GET', path: '/' } }], load: { model: 'rps', target: 4_000 } };
 
+const rows = {
+  data: { item: { rows: Array.from({ length: 90 }, (_, at) => ({ name: `product-${at}` })) } },
+  steps: [{ request: { method: 'GET', path: '/', headers: { 'X-Product': '${item.name}' } } }],
+};
+
 /** With fewer than 100 rows and users, tutti never stops comparing the requests, which is the costliest case. */
 const plans: Readonly<
-  Record<string, { readonly steps: readonly object[]; readonly data?: object; readonly load?: object }>
+  Record<string, { readonly steps: readonly object[] } & Partial<Record<'data' | 'load' | 'splitBy', object>>>
 > = {
   fixed: { steps: [{ request: { method: 'GET', path: '/' } }] },
-  rows: {
-    data: { item: { rows: Array.from({ length: 90 }, (_, at) => ({ name: `product-${at}` })) } },
-    steps: [{ request: { method: 'GET', path: '/', headers: { 'X-Product': '${item.name}' } } }],
-  },
+  rows,
   journey: { steps: journey.steps! },
   text: checking({ type: 'bodyContains', text: 'shipped' }),
   expression: checking({ type: 'expression', expect: 'response.json.items[0].status == "shipped"' }),
   even: atRate,
   random: { ...atRate, load: { ...atRate.load, arrivals: 'random' } },
+  instances: { steps: atRate.steps },
+  split: { ...rows, splitBy: { product: '${item.name}' } },
 };
+/** The plans that the commit runs instead, and that may therefore cost a tenth more. */
+const without: Readonly<Record<string, string>> = { random: 'even', split: 'rows' };
 
 async function start(program: string, name: string, site: Awaited<ReturnType<typeof startSite>>) {
-  const { steps, data, load = { model: 'concurrent' } } = plans[name]!;
+  const { steps, data, splitBy, load = { model: 'concurrent' } } = plans[name]!;
   const file = join(directory, `plan-${site.pid}.json`);
-  const config = { baseUrl: site.url, duration: maxWarmUpSeconds + seconds + 60, workers: 50, skipTlsVerify: true };
+  const config = {
+    baseUrl: site.url,
+    duration: maxWarmUpSeconds + seconds + 60,
+    workers: 50,
+    skipTlsVerify: true,
+    splitBy,
+  };
   writeFileSync(file, JSON.stringify({ version: '1.0', config, load, data, scenarios: [{ name, steps }] }));
   const command = [program, 'run', file, '--quiet', '--no-history', '--metrics-addr', 'none'];
   const child = endWithUs(
@@ -73,9 +86,9 @@ async function start(program: string, name: string, site: Awaited<ReturnType<typ
 
 /** Returns the microseconds per request of each program. */
 async function costsOf(programs: readonly string[], name: string): Promise<readonly number[]> {
-  const load = { seconds, isSecure: true };
+  const load = { seconds, isSecure: true, siteFlags: name === 'instances' || name === 'split' ? ['-instances=3'] : [] };
   const sites = [await startSite(load), await startSite(load)];
-  const planNames = [name === 'random' ? 'even' : name, name];
+  const planNames = [without[name] ?? name, name];
   const runs = await Promise.all(programs.map((program, at) => start(program, planNames[at]!, sites[at]!)));
   const sampleAfter = (wait: number) => sleep(wait * 1_000).then(() => Promise.all(runs.map((run) => run.sample())));
   const from = await waitFor('the warm-up', maxWarmUpSeconds * 1_000, async () => {
@@ -104,7 +117,7 @@ for (const name of names.length > 0 ? names : Object.keys(plans)) {
   targets.push({
     what: `${name}: more time per request, in %`,
     is: Number(median(percents).toFixed(1)),
-    atMost: name === 'random' ? 10 : 3,
+    atMost: name in without ? 10 : 3,
   });
 }
 process.stdout.write(`${JSON.stringify({ commit, targets, missed: missedTargets(targets) }, null, 2)}\n`);

@@ -40,6 +40,7 @@ var (
 	useHTTP2  = flag.Bool("http2", false, "serve HTTP/2 too, by ALPN or in cleartext")
 	delay     = flag.Duration("delay", 0, "the response time")
 	timed     = flag.String("timed", "", "record when the requests for this path arrive; not with -http2")
+	instances = flag.Int64("instances", 0, "name one of this many instances in X-Served-By; not with -http2")
 	stallAt   = flag.Duration("stall-at", 0, "hold back all responses for a second, this long after the first request")
 )
 
@@ -111,6 +112,10 @@ func serve(connection net.Conn) {
 			return
 		}
 		countAndWait()
+		if *instances > 0 {
+			header := "\r\nX-Served-By: shop-7d9f8b6c5d-x2v" + strconv.FormatInt(requests.Load()%*instances, 10) + "\r\n"
+			response = bytes.Replace(response, []byte("\r\n"), []byte(header), 1)
+		}
 		if _, err := connection.Write(response); err != nil {
 			return
 		}

@@ -100,7 +100,7 @@ export function mergeRows(
       continue;
     }
     labels.push(saferLabel(oneLabels[oneRow++]!, otherLabels[otherRow++]!));
-    for (let left = rowCounts.length; left > 0; left--) numbers.push(ofOne[one.at++]! + ofOther[other.at++]!);
+    for (const to = one.at + rowCounts.length; one.at < to;) numbers.push(ofOne[one.at++]! + ofOther[other.at++]!);
     addTimes(numbers, one, other);
     addTimes(numbers, one, other);
   }

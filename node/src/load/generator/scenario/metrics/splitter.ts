@@ -9,7 +9,7 @@ import { isCacheHit, kindOfSplit, type Split, splitLimits, splitsOf, valueLimitO
 import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
 import { parseTemplate, type Template } from '../../../syntax/template.ts';
 import type { Response } from '../../response.ts';
-import type { StepContext } from '../step-protocol.ts';
+import { evaluateBetweenSteps } from '../values/expressions.ts';
 import type { Variables } from '../values/variables.ts';
 
 /** Two requests are of the same time if they end within this. */
@@ -52,7 +52,12 @@ interface Previous {
   atMs: number;
 }
 
-type Context = Pick<StepContext, 'measured' | 'mask' | 'splitValues'>;
+/** The part of a `StepContext` that splits need. */
+interface Context {
+  readonly measured: StepMeasurements;
+  readonly splitValues: readonly (string | null)[] | null;
+  mask(): TrafficMask;
+}
 
 /** Records the splits of a plan, for all its steps on one generator. */
 export class Splitter {
@@ -74,8 +79,9 @@ export class Splitter {
   }
 
   /** Returns the values of the plan with which an attempt begins. It changes no variable, and never fails. */
-  valuesOf(variables: Variables): StepContext['splitValues'] {
-    return this.#templates.length === 0 ? null : this.#templates.map((template) => variables.peek(template));
+  valuesOf(variables: Variables): Context['splitValues'] {
+    if (this.#templates.length === 0) return null;
+    return this.#templates.map((template) => evaluateBetweenSteps(() => variables.peek(template), variables));
   }
 
   record(context: Context, outcome: SplitOutcome): void {

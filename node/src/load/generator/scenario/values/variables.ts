@@ -233,13 +233,23 @@ export class Variables implements Scope {
     const { listener, problem, expressionProblem, listsAndNulls, secretReads } = this;
     this.listener = this.listsAndNulls = null;
     this.#isPeeking = true;
-    const text = this.render(template);
-    this.#isPeeking = false;
-    const [isSecret, isNull] = [this.secretReads > secretReads, text === 'null' && this.listsAndNulls !== null];
-    Object.assign(this, { listener, problem, expressionProblem, listsAndNulls, secretReads });
-    if (!text || isNull) return null;
-    if (isSecret) this.hide(text);
-    return text;
+    try {
+      const text = this.render(template);
+      if (!text || (text === 'null' && this.#hasReadNull)) return null;
+      if (this.secretReads > secretReads) this.hide(text);
+      return text;
+    } finally {
+      this.#isPeeking = false;
+      this.listener = listener;
+      this.problem = problem;
+      this.expressionProblem = expressionProblem;
+      this.listsAndNulls = listsAndNulls;
+      this.secretReads = secretReads;
+    }
+  }
+
+  get #hasReadNull(): boolean {
+    return this.listsAndNulls !== null;
   }
 
   /** Runs `render` within one work budget. Returns null if it throws ExpressionFailure or exceeds a limit. */
