@@ -13,6 +13,7 @@ import type {
   Percentiles,
   Period,
   RunReport,
+  SplitRowReport,
   StageReport,
   StepReport,
 } from '../load/result/schema/report.ts';
@@ -24,7 +25,8 @@ type SentFigure = 'distinctRequests' | 'neverRan' | 'redirectedToGet' | 'cutOff'
 
 interface CsvRow
   extends Breakdown, Features, Pick<StepReport, SentFigure>, Partial<Omit<Period, 'response' | 'metrics' | 'only'>> {
-  readonly scope: 'run' | 'step' | 'region' | 'region_step' | 'period' | 'group' | 'stage';
+  readonly scope: 'run' | 'step' | 'region' | 'region_step' | 'period' | 'group' | 'stage' | 'split' | 'split_step';
+  readonly split?: { readonly name: string; readonly row: SplitRowReport };
   readonly stage?: StageReport;
   readonly outcome?: string;
   readonly measured?: boolean;
@@ -65,7 +67,7 @@ const profilePosition = 19;
 
 const causeColumns = errorCategories.map((cause): Column => [
   cause,
-  ({ errors, stage }) => (stage ? null : (errors[cause] ?? 0)),
+  ({ errors, stage, split }) => ((stage ?? split) ? null : (errors[cause] ?? 0)),
 ]);
 const firstReleaseCauses = errorCategories.indexOf('local_error') + 1;
 const newerCauses = errorCategories.indexOf('code_error');
@@ -94,7 +96,7 @@ const columns: readonly Column[] = [
   ...causeColumns.slice(0, firstReleaseCauses),
   ['target', (_row, { target }) => target],
   ['outcome', ({ outcome }) => outcome],
-  ['not_built', ({ notBuilt = 0, stage }) => (stage ? null : notBuilt)],
+  ['not_built', ({ notBuilt = 0, stage, split }) => ((stage ?? split) ? null : notBuilt)],
   ['unanswered', ({ response }) => response?.unanswered ?? 0],
   ['lower_bounds', ({ response }) => response?.atLeast?.join(' ')],
   ...timeColumns('succeeded', ({ outcomes }) => outcomes?.succeeded),
@@ -155,7 +157,7 @@ const laterColumns: readonly Column[] = [
   ['stage_iterations', ({ stage }) => stage?.iterations],
   ['stage_failed_iterations', ({ stage }) => stage?.failedIterations],
 ];
-/** The last columns, which only the rows of metrics fill. */
+/** The columns that only the rows of metrics fill. */
 const queryColumns: readonly (readonly [
   name: string,
   cellOf: (metric: MetricReport) => string | number | undefined,
@@ -166,12 +168,19 @@ const queryColumns: readonly (readonly [
   ['metric_missing', ({ missing }) => missing],
   ['metric_notes', ({ notes }) => notes?.join('; ')],
 ];
+const splitColumns: readonly Column[] = [
+  ['split', ({ split }) => split?.name],
+  ['split_value', ({ split }) => split?.row.value],
+  ['split_rest', ({ split }) => split?.row.rest],
+  ['stands_out', ({ split }) => split?.row.standsOut],
+];
 const empty = (name: string): Column => [name, () => null];
 const allColumns = [
   ...columns,
   ...metricColumns.map(empty),
   ...laterColumns,
   ...queryColumns.map(([name]) => empty(name)),
+  ...splitColumns,
 ];
 const header = allColumns.map(([name]) => name);
 /** The row of a metric repeats these cells of the row that it belongs to. */
@@ -190,7 +199,8 @@ function metricCells(metric: MetricReport, row: CsvRow, run: RunReport['run']): 
     count > 0 && !isPooled(metric, { metrics: row.metrics ?? [] }) ? metric : { name, type, count };
   const own = [...metricFields.map((field) => known[field]), known.perSecond, metric.notRecorded?.count];
   const later = laterColumns.map(([column, cellOf]) => (stageColumns.includes(column) ? cellOf(row, run) : null));
-  return [...place, ...own, ...later, ...queryColumns.map(([, cellOf]) => cellOf(metric))].map((cell) =>
+  const query = queryColumns.map(([, cellOf]) => cellOf(metric));
+  return [...place, ...own, ...later, ...query, ...splitColumns.map(() => null)].map((cell) =>
     typeof cell === 'number' ? Number(cell.toPrecision(15)) : (cell ?? null),
   );
 }
@@ -199,7 +209,7 @@ function metricCells(metric: MetricReport, row: CsvRow, run: RunReport['run']): 
 export const csvStart = csvLine(header.slice(0, header.indexOf('failed') + 1));
 
 /**
- * Renders one table with a row for the run and for each step, region, period, group, stage and metric
+ * Renders one table with a row for the run and for each step, region, period, group, stage, value of a split and metric
  * (docs/reference/reports.md).
  */
 export function renderCsv(report: RunReport): string {
@@ -284,7 +294,18 @@ function rowsOf(report: RunReport): readonly CsvRow[] {
         max,
       })),
     })),
+    ...(report.splits ?? []).flatMap(({ name, rows, steps }) => [
+      ...rows.map((row) => ({ scope: 'split' as const, ...splitCells(name, row) })),
+      ...steps.flatMap(({ scenario, step, rows: own }) =>
+        own.map((row) => ({ scope: 'split_step' as const, scenario, name: step, ...splitCells(name, row) })),
+      ),
+    ]),
   ];
+}
+
+function splitCells(name: string, row: SplitRowReport): Omit<CsvRow, 'scope'> {
+  const { requests, failed, response } = row;
+  return { split: { name, row }, requests, failed, response, errors: {} };
 }
 
 const rounded = (value: number | null | undefined): number | null => (value == null ? null : Number(value.toFixed(3)));

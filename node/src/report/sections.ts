@@ -41,6 +41,7 @@ const sections = {
   queries:    [77,        103,          null,      152,        null,      82,        queryList],
   loads:      [78,        104,          70,        20,         10,        'metrics'],
   steps:      [50,        50,           110,       160,        'fixed',   40],
+  splits:     [51,        51,           85,        137,        null,      42],
   endings:    [52,        52,           115,       163,        null,      null],
   responses:  [53,        53,           null,      165,        null,      43,        responseChangeTable],
   classes:    [55,        55,           'steps',   'steps',    null,      45,        classTable],

@@ -10,6 +10,7 @@ import { collectorForTest } from '../../e2e/support/collector.ts';
 import { recordingLog } from '../../integration/load/run/target.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { input, measured, node } from '../load/result/sample.ts';
+import { inputWithSplit } from '../load/result/split-sample.ts';
 
 const google = { OTEL_EXPORTER_OTLP_ENDPOINT: 'https://telemetry.googleapis.com' };
 
@@ -238,6 +239,14 @@ describe('the push of a run', () => {
     follower.input = runAt(7, true);
     await follower.close();
     expect(follower.requests).toEqual([]);
+  });
+
+  it('has no splits', async () => {
+    const rig = new Rig();
+    const { plan, regions } = inputWithSplit();
+    await rig.reach({ ...runAt(5), plan, regions });
+    expect(rig.requests.join()).toContain('list products');
+    expect(rig.requests.join()).not.toMatch(/pod-a|"instance"|split/);
   });
 
   it('sends nothing for a run that never began', async () => {

@@ -19,7 +19,13 @@ export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: L
   const { plan, settled, timeline, reportedSeconds } = input;
   const whole = buildReport({ ...input, timeline: { ...timeline, steps: [] }, hiddenSteps: timeline.steps });
   const regions = whole.regions.map(({ timeline: _timeline, ...region }) => ({ ...region, scenarios: [] }));
-  const report = { ...whole, regions, firedPerSecond: [], endedPerSecond: [] };
+  // The page shows only the figures of whole splits, and the steps may have thousands of rows.
+  const splits = whole.splits?.map((split) => ({
+    ...split,
+    rows: split.rows.map(({ times: _times, ...row }) => row),
+    steps: [],
+  }));
+  const report = { ...whole, ...(splits && { splits }), regions, firedPerSecond: [], endedPerSecond: [] };
   if (settled) {
     // These are computed from the timelines of the steps.
     const { held, slowdowns, findings = [] } = buildReport(input);

@@ -13,6 +13,7 @@ import { pictureMarkup } from './picture.ts';
 import { runPicture } from '../picture/run-picture.ts';
 import * as sections from './sections.ts';
 import { script } from './script.ts';
+import { splitSection } from './splits.ts';
 import { foldingStyle, stepTable } from './step-table.ts';
 import { note, shortTable, table } from './table.ts';
 import { type StepRow, stepRows } from '../tables/steps.ts';
@@ -96,13 +97,15 @@ function partsOf(report: RunReport, steps: readonly StepRow[], plan: ShownPlan):
   };
   const [events, slowest, gauges] = [storyTable(story), slowestTable(report), episodeGaugeTable(report)];
   const stages = table(stageTable(report), { maxRows: Infinity });
+  const splits = splitSection(report);
   const isUnbalanced = run.ended !== null && !books.balanced;
   return arrange('html', report, draw, {
     thresholds: { title: 'Thresholds', content: sections.thresholds(report, axis, rowsShown) },
     gauges: { title: gauges.title, content: shortTable(gauges, 3 * rowsShown) },
     metrics: { title: 'Metrics', content: sections.metrics(report, axis) },
     loads: { title: 'Loads', content: sections.loads(report, axis) },
-    steps: { title: 'Steps', content: stepTable(report, 'steps', steps, axis) },
+    steps: { title: 'Steps', content: stepTable(report, 'steps', steps, axis, splits) },
+    splits: { title: 'Splits', content: splits },
     stages: {
       title: 'Stages',
       content:

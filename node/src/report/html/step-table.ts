@@ -40,12 +40,13 @@ const maxStepsOfRegion = 24;
 
 const bytesOf = (part: MarkupPart): number => new TextEncoder().encode(markup`${part}`.source).length;
 
-/** Renders the rows as one table. Returns null if there are none. */
+/** Renders the rows as one table, or returns null if there are none. `sharesRoomWith` leaves less room for details. */
 export function stepTable(
   report: RunReport,
   rowsOf: 'steps' | 'regions',
   all: readonly StepRow[],
   axis: TimeAxis,
+  sharesRoomWith: MarkupPart = null,
 ): Markup | null {
   if (all.length === 0) return null;
   const { title, columns, rows } = requestTable(report, rowHeadings[rowsOf], all);
@@ -60,7 +61,9 @@ export function stepTable(
       : null;
     return markup`<tr>${nameCell(item, asideOf(item, report), isOpen)}${bodyCells(columns, row, true).slice(1)}${trend}</tr>`;
   });
-  const details = detailsWithin(maxBytes[rowsOf] - bytesOf(lines), all, (row) => detailsMarkup(row, report, axis));
+  const details = detailsWithin(maxBytes[rowsOf] - bytesOf([lines, sharesRoomWith]), all, (row) =>
+    detailsMarkup(row, report, axis),
+  );
   const bodies = all.map((row, index) => {
     const classes = [row.kind, ...(row.kind === 'step' && row.failed > 0 ? ['failing'] : []), ...row.parents];
     const more = details.get(row) ?? note('The JSON result has the details. They would make this file too large.');

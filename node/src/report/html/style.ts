@@ -83,6 +83,9 @@ td svg { margin-top: 2px }
 td.bad, td.warning, td.good { font-weight: 600 }
 .long { min-width: 170px; white-space: normal }
 .bar { width: 40%; min-width: 110px }
+#splits td:has(> svg) { min-width: 260px; padding-right: 28px }
+#splits h2 + h3 { margin-top: 0 }
+#splits thead svg { color: var(--muted) }
 .n { width: 1%; text-align: right }
 .rows .n { padding-left: 4px }
 summary, button { cursor: pointer }

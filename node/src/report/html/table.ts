@@ -9,13 +9,15 @@ interface TableExtras {
   readonly maxRows?: number;
   /** A bar for each row, after its first cell. */
   readonly bars?: readonly Markup[];
+  /** Stands above the bars. */
+  readonly axis?: Markup;
 }
 
 /** Renders a table and its note. Returns null if the table has no rows. */
-export function table(content: Table, { maxRows = 200, bars }: TableExtras = {}): Markup | null {
+export function table(content: Table, { maxRows = 200, bars, axis }: TableExtras = {}): Markup | null {
   const { columns, rows } = content;
   if (rows.length === 0) return null;
-  const head = bars ? headCells(columns).toSpliced(1, 0, markup`<td></td>`) : headCells(columns);
+  const head = bars ? headCells(columns).toSpliced(1, 0, markup`<td>${axis ?? null}</td>`) : headCells(columns);
   const body = rows.slice(0, maxRows).map((row, index) => {
     const cells = bodyCells(columns, row);
     return markup`<tr>${bars ? cells.toSpliced(1, 0, markup`<td class="bar">${bars[index]!}</td>`) : cells}</tr>\n`;

@@ -35,7 +35,7 @@ export const section = (title: string, blocks: readonly string[]): readonly stri
 export const folded = (title: string, blocks: readonly string[]): readonly string[] =>
   blocks.length === 0 ? [] : [`<details><summary>${title}</summary>`, ...blocks, '</details>'];
 
-const moreOf = (count: number): readonly string[] =>
+export const moreOf = (count: number): readonly string[] =>
   count > 0 ? [`The JSON result has ${formatCount(count)} more.`] : [];
 
 export function listOf(items: readonly string[], most: number): readonly string[] {

@@ -10,6 +10,7 @@ import {
   inLine,
   listOf,
   markdownTable,
+  moreOf,
   section,
   sentenceOf,
 } from './markdown-blocks.ts';
@@ -29,6 +30,7 @@ import { loadTable } from '../tables/loads.ts';
 import { distanceBar, distanceLegend, distanceTable } from '../content/distance.ts';
 import { metricProblems, metricTable } from '../tables/metrics.ts';
 import { scenarioLabel } from '../tables/steps.ts';
+import { shortSplitTable } from '../tables/split-details.ts';
 import { gaugeTables } from '../tables/gauges.ts';
 import { gaugedStages, stageGaugeTitle, stageTable } from '../tables/stages.ts';
 import { arrange, type Content } from '../sections.ts';
@@ -75,6 +77,10 @@ function body(report: RunReport, rows: number): readonly string[] {
     ],
     loads: open(loadTable(report)),
     steps: section('Steps', stepTable(report, rows)),
+    splits: (report.splits ?? []).flatMap((split) => {
+      const table = shortSplitTable(split, rows);
+      return section(inLine(table.title), [...blocks(table), ...moreOf(split.rows.length - rows)]);
+    }),
     metrics: [...open(metricTable(report)), ...listOf(metricProblems(report).map(inLine), rows)],
     queries: folded('Queries', listOf(queryList(report).items.map(inLine), rows)),
     endings: open(redirectList(report)),

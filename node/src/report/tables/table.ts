@@ -32,7 +32,10 @@ export type ColumnId =
   | 'state'
   | 'part'
   | 'started'
-  | 'outcome';
+  | 'outcome'
+  | 'requests'
+  | 'share'
+  | 'failed';
 
 export interface Heading {
   readonly id?: ColumnId;

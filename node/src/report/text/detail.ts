@@ -15,6 +15,8 @@ export interface Detail {
   readonly causes: number;
   readonly serverTimings: number;
   readonly stages: number;
+  /** Of each split. */
+  readonly splitRows: number;
 }
 
 /** With six thresholds, the summary of five steps without failures still fits a terminal of 24 rows. */
@@ -28,6 +30,7 @@ export const fullDetail: Detail = {
   causes: 5,
   serverTimings: 5,
   stages: 6,
+  splitRows: 8,
 };
 
 type Omissions = readonly Partial<Detail>[];
@@ -48,8 +51,10 @@ export const levelsOfShort = levelsOf([
   { splitsTimes: false },
   ...minor,
   { stages: 3 },
+  { splitRows: 3 },
   { stages: 0 },
   { serverTimings: 0 },
+  { splitRows: 0 },
   { hasLosses: false },
   ...[4, 3, 2, 1, 0].map((causes) => ({ causes })),
 ]);

@@ -30,6 +30,7 @@ import { regionSection } from './region-section.ts';
 import { redirectList } from '../content/redirects.ts';
 import { arrange, type Content } from '../sections.ts';
 import { usageTable } from '../tables/usage.ts';
+import { briefSplit, wholeSplit } from './split-section.ts';
 import { stageSection } from './stage-section.ts';
 
 export interface TextOptions {
@@ -142,6 +143,7 @@ const allSections = (report: RunReport): readonly Section[] =>
     errors,
     kinds: featureTables(report).map(tableSection),
     stages: (...given) => stageSection(...given, Infinity),
+    splits: (report.splits ?? []).map((split) => (_report, colors, width) => wholeSplit(report, split, colors, width)),
     figures: allTotals,
     metrics: (...given) => metricSection(...given, Infinity),
     steps: placeOfSteps,
@@ -157,7 +159,7 @@ function summarySections(report: RunReport, detail: Detail): readonly Section[] 
   const isDegraded = verdict.kind === 'degraded';
   const lacksNodes = missing.length > 0 || report.nodes.some(({ lost }) => lost !== null);
   const isTargetSlow = verdict.limitedBy === 'inFlight' && !verdict.regions;
-  return arrange<'summary', Section | false>('summary', report, contentSection, {
+  return arrange<'summary', Section | Section[] | false>('summary', report, contentSection, {
     accounting: isDoubtful(verdict) && iterationCounts,
     majority: isDegraded && majorityGaps,
     endings: contentSection(redirectList(report)),
@@ -169,6 +171,9 @@ function summarySections(report: RunReport, detail: Detail): readonly Section[] 
     loads: loads.length > 1 && tableSection(compactLoadTable(report)),
     regions: regionSection,
     stages: (...given) => stageSection(...given, detail.stages),
+    splits: (report.splits ?? []).map(
+      (split) => (_report, colors, width) => briefSplit(split, colors, width, detail.splitRows),
+    ),
     // A stream is judged by the time to its first event, which the table of steps lacks.
     kinds: tableSection(stream.table!(stepsOf(report))),
     metrics: (...given) => metricSection(...given, detail.serverTimings),
@@ -177,7 +182,9 @@ function summarySections(report: RunReport, detail: Detail): readonly Section[] 
     warnings: (...given) => warnings(...given, maxBriefWarnings),
     errors: (...given) => whatFailed(...given, detail),
     thresholds: (...given) => thresholdSection(...given, detail.thresholds),
-  }).filter((section) => section !== false);
+  })
+    .flat()
+    .filter((section) => section !== false);
 }
 
 function title({ run }: RunReport, colors: Colors, width: number): TextLines {

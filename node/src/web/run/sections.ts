@@ -13,6 +13,7 @@ import { figure, tableOf, text } from '../../report/tables/table.ts';
 import { connectionsText, usageTable } from '../../report/tables/usage.ts';
 import { gaugeTables } from '../../report/tables/gauges.ts';
 import { gaugedStages, stageGaugeTitle, stageTable } from '../../report/tables/stages.ts';
+import { splitTable } from '../../report/tables/splits.ts';
 import { StepTable } from './step-table.ts';
 import { TableCard } from './table.ts';
 import { card, onDemand } from '../parts.ts';
@@ -60,6 +61,7 @@ export function Measurements({ run, isStale }: { readonly run: ShownRun; readonl
     metrics: (report.loads ?? report.metrics ?? report.thresholds) && h(Explanations, { run, lastMs }),
     charts: h(Charts, { report, lastMs }),
     steps: h(StepTable, { run, rowsOf: 'steps', lastMs }),
+    splits: report.splits?.map(splitTable).map(draw),
     stages: [stageTable(report), ...gaugeTables(stageGaugeTitle, gaugedStages(report, maxGaugedStages))].map(draw),
     errors: h(Errors, { run }),
     regions: report.regions.length > 1 && h(StepTable, { run, rowsOf: 'regions', lastMs }),
