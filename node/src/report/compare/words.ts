@@ -87,12 +87,13 @@ export function headlineOfComparison(comparison: Comparison): Headline {
 }
 
 function outcomeOf(comparison: Comparison): Headline {
-  const { outcome, obstacles, metrics = [] } = comparison;
+  const { outcome, obstacles, metrics = [], worseValues } = comparison;
   const changes = changesOf(comparison);
   const large = changes.find((each) => each.judgement !== 'worse' && isLargeRise(each.figure, each));
   const doubts =
     large === undefined || outcome === 'worse' ? [] : [`not certain, but worth a longer run: ${sentenceOf(large)}`];
   const notes = [...doubts, ...comparison.notes];
+  const calm = large || worseValues ? 'warning' : 'good';
   switch (outcome) {
     case 'notComparable':
       return warning('Not comparable', obstacles[0]!, [...obstacles.slice(1), ...comparison.notes]);
@@ -106,16 +107,15 @@ function outcomeOf(comparison: Comparison): Headline {
       }
       const reason = [...changes, ...metrics].some(({ judgement }) => judgement === 'better')
         ? 'some figures are better, but more requests failed'
-        : 'no difference stands out from the noise';
-      return { outcome: 'No clear change', tone: large ? 'warning' : 'good', reason, notes };
+        : `no difference ${worseValues ? 'in a whole step ' : ''}stands out from the noise`;
+      return { outcome: 'No clear change', tone: calm, reason, notes };
     }
     case 'worse':
     case 'better': {
       const isSo = ({ judgement }: Change): boolean => judgement === outcome;
       const [first, ...others] = [...changes.filter(isSo).map(sentenceOf), ...metrics.filter(isSo).map(metricSentence)];
       const more = `${formatCounted(others.length, 'more figure')} ${others.length === 1 ? 'is' : 'are'} ${outcome}`;
-      const [word, tone] =
-        outcome === 'worse' ? (['Worse', 'bad'] as const) : (['Better', large ? 'warning' : 'good'] as const);
+      const [word, tone] = outcome === 'worse' ? (['Worse', 'bad'] as const) : (['Better', calm] as const);
       return { outcome: word, tone, reason: first!, notes: others.length === 0 ? notes : [more, ...notes] };
     }
   }

@@ -7,6 +7,7 @@ import { type NamedStep, stepsOf } from '../../figures/steps.ts';
 import { attemptsOf } from '../../figures/times.ts';
 import {
   type Both,
+  both,
   type Change,
   type ComparedFigure,
   comparedFigures,
@@ -22,6 +23,7 @@ import { isMeasured } from '../../plan/metrics.ts';
 import { doubtsSince } from '../responses/between-runs.ts';
 import { doubtText } from '../responses/names.ts';
 import { changedQueryNotes, estimateMetrics } from './compare-metrics.ts';
+import { compareSplits } from './compare-splits.ts';
 import { flatteredInMetric, flatteredInTime, type Side } from './quick-errors.ts';
 import { areRatesComparable, missingBatchesNote } from '../../result/compat/notes.ts';
 
@@ -92,6 +94,7 @@ function comparisonOf(runs: Both<RunReport>, differences: readonly string[], onl
     ...(row.before.batches && row.after.batches && { times: both((side) => mergeBuckets(row[side].batches!)) }),
   }));
   const isInDoubt = (doubts.length > 0 || flattered.size > 0) && tests > 0;
+  const splits = tests > 0 && only !== 'better' ? compareSplits(runs) : { values: [], notes: [] };
   return {
     schema: 'tutti.comparison/1',
     outcome: obstacles.length > 0 ? 'notComparable' : outcomeOf(steps, metrics, isInDoubt),
@@ -101,6 +104,7 @@ function comparisonOf(runs: Both<RunReport>, differences: readonly string[], onl
     ...(doubts.length > 0 && { doubts }),
     notes: [
       ...(obstacles.length === 0 && tests === 0 ? [whyNotJudged(runs)] : []),
+      ...splits.notes,
       ...(earlierDoubt === null ? [] : [`in ${runNames.before}, ${earlierDoubt}, so its times may be too good`]),
       ...[...flattered].map(flatteredNote),
       ...circumstancesOf(runs),
@@ -109,13 +113,9 @@ function comparisonOf(runs: Both<RunReport>, differences: readonly string[], onl
     ],
     steps,
     ...(metrics.length > 0 && { metrics }),
+    ...(splits.values.length > 0 && { worseValues: splits.values }),
   };
 }
-
-const both = <Value>(of: (side: keyof Both<Value>) => Value): Both<Value> => ({
-  before: of('before'),
-  after: of('after'),
-});
 
 const byFigure = <Value>(of: (figure: ComparedFigure) => Value): Record<ComparedFigure, Value> =>
   Object.fromEntries(comparedFigures.map((figure) => [figure, of(figure)])) as Record<ComparedFigure, Value>;

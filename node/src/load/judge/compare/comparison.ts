@@ -24,6 +24,19 @@ export interface Comparison {
   readonly steps: readonly ComparedStep[];
   /** The metrics that both runs have with the same type and query. Omitted if there are none. */
   readonly metrics?: readonly ComparedMetric[];
+  /** The values of splits that got worse than the others. They do not count for `outcome`. Omitted if there are none. */
+  readonly worseValues?: readonly WorseValue[];
+}
+
+/** If the first run did not have the value, `before` is the figure of all its requests in the same steps. */
+export interface WorseValue extends Both<number> {
+  readonly split: string;
+  readonly value: string;
+  readonly figure: 'p50' | 'failed';
+  /** For `p50`: the step that the figures are of, which is the one that lost the most time. */
+  readonly step?: string;
+  /** The average of the values that did not get worse, in the same steps. */
+  readonly others: Both<number>;
 }
 
 /**
@@ -42,6 +55,11 @@ export interface Both<Value> {
   readonly before: Value;
   readonly after: Value;
 }
+
+export const both = <Value>(of: (side: keyof Both<Value>) => Value): Both<Value> => ({
+  before: of('before'),
+  after: of('after'),
+});
 
 /** `failed` is the share of failed requests, as a fraction of 1. */
 export interface ComparedStep extends Readonly<Record<ComparedFigure, Change>> {
