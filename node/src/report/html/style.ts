@@ -84,6 +84,7 @@ td.bad, td.warning, td.good { font-weight: 600 }
 .long { min-width: 170px; white-space: normal }
 .bar { width: 40%; min-width: 110px }
 #splits td:has(> svg) { min-width: 260px; padding-right: 28px }
+@media screen and (max-width: 1100px) { #splits td:has(> svg) { min-width: 170px } #splits text:nth-child(even) { display: none } }
 #splits h2 + h3 { margin-top: 0 }
 #splits thead svg { color: var(--muted) }
 .n { width: 1%; text-align: right }

@@ -17,6 +17,8 @@ const minRequests = 10;
 const slower = { ifStandsOut: 1.5, otherwise: 2, mean: 1.25, ms: 5 };
 const failing = { factor: 1.5, share: 0.02 };
 const minFallOfHits = 0.1;
+/** The others have "stayed" if they changed by no more than this share. */
+const sameWithin = 0.1;
 const maxNotes = 3;
 
 interface StepRows extends Both<readonly SplitRowReport[]> {
@@ -88,7 +90,7 @@ function worseValues(split: SplitReport, runs: Both<RunReport>): readonly Found[
     const format = figure === 'p50' ? formatMs : (share: number): string => formatShare(share, 1);
     const [from, to, othersFrom, othersTo] = [own.before, own.after, others.before, others.after].map(format);
     const unit = figure === 'p50' ? '(p50)' : 'failed requests';
-    const isSame = Math.abs(others.after - others.before) <= 0.05 * (own.after - own.before);
+    const isSame = Math.abs(others.after - others.before) <= sameWithin * others.before;
     const change = isIn(earlier, value)
       ? `went from ${from} to ${to} ${unit}${where}, where the others ${isSame ? 'stayed at' : `went from ${othersFrom} to`} ${othersTo}`
       : `had ${to} ${unit}${where}, where the others had ${othersTo} and the first run ${from}`;
