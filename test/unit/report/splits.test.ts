@@ -28,7 +28,7 @@ const usual = [row('a', 500, 69), row('b', 250, 465, 5), row({ rest: 'other' }, 
 const withSlowB = usual.with(1, { ...usual[1]!, standsOut: 'slow' });
 
 function splitOf(rows: readonly SplitRowReport[], more: Partial<SplitReport> = {}): SplitReport {
-  const steps = [{ scenario: 'buy', step: 'log in', rows: rows.map(({ standsOut: _, ...each }) => each) }];
+  const steps = [{ scenario: 'buy', step: 'log in', rows: rows.map(({ standsOut: _standsOut, ...each }) => each) }];
   return { name: 'instance', rows, steps, ...more };
 }
 const reportOf = (...splits: readonly SplitReport[]): RunReport => ({ ...reports.valid(), splits });

@@ -101,9 +101,9 @@ describe('nobody is named', () => {
   const steps = { home: {}, report: { medianMs: 900 } };
   const sticky: Values = { a: {}, b: { weight: { home: 1, report: 30 } }, c: { weight: { home: 30, report: 1 } } };
   it.for<[string, Values, Values, Options?, Options?]>([
-    ['if all got slower alike', equal, { a: { factor: 5 }, b: { factor: 5 }, c: { factor: 5 } }],
+    ['if all got slower alike', equal, { a: { factor: 1.8 }, b: { factor: 2.2 }, c: { factor: 2.4 } }],
     ['if all fail alike', equal, equal, {}, { steps: { home: { failedShare: 0.3 } } }],
-    ['if the others got better', equal, { a: { factor: 0.2 }, b: {}, c: { factor: 0.2 } }],
+    ['if the others got better', equal, { a: { factor: 0.2 }, b: { factor: 1.2 }, c: { factor: 0.2 } }],
     ['if a value was as slow before', { ...equal, b: slow }, { ...equal, b: slow }],
     ['if the slow one only has a new name', { ...equal, b: slow }, { x: {}, y: slow, z: {} }],
     ['if a new value does not stand out, as one that was added at the peak', equal, { ...equal, d: { factor: 4 } }],
