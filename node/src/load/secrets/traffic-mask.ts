@@ -1,4 +1,5 @@
 import { fromBase64, hidden, hidePlaces, KnownValues, matchesIn, type Place } from './known-values.ts';
+import { isInstanceName } from './instance-names.ts';
 import { credentialField, isSecret as isSecretField } from './secret-fields.ts';
 import { credentialHeader } from '../syntax/values/headers.ts';
 
@@ -126,14 +127,14 @@ export class TrafficMask {
 
   /**
    * Masks the start of a text of any length, for a report. A report is kept and shared, so this also hides long random
-   * words other than UUIDs.
+   * words other than UUIDs and the names of instances.
    */
   excerpt(text: string): string {
     let masked = '';
     for (const length of excerptLengths) {
       const start = text.length > length ? `${text.slice(0, length)}...` : text;
       const random = matchesIn(start, /(?<!%\w?)[\w+~-]{20,}/g).filter(
-        ([word]) => isRandom(word) && !uuid.test(word) && !this.host.includes(word),
+        ([word]) => isRandom(word) && !uuid.test(word) && !isInstanceName(word) && !this.host.includes(word),
       );
       masked = this.#masked(start, false, random.map(placeOf));
       if (text.length <= length || masked.replace(/\s+/g, ' ').length > shownLength) break;
