@@ -2,7 +2,7 @@ import { sumBy } from '../../lib/sum.ts';
 import { flowKeys, nodesOf, rowsIn } from '../plan/flow.ts';
 import type { Assertion, FlowNode } from '../plan/plan.ts';
 import { breakdownOf, percentilesOfStep, responseTimesOf } from './breakdown.ts';
-import { withoutBodies } from '../measure/examples.ts';
+import { withoutPrivate } from '../measure/split-values.ts';
 import {
   errorCategories,
   type FailedAssertion,
@@ -136,14 +136,21 @@ export function withExamples(
   hasBodies: boolean,
 ): readonly ScenarioReport[] {
   const measured = measurements.scenarios.flatMap(({ steps }) => steps);
+  const shown = (example: RequestExample): RequestExample => withStatusName(hasBodies ? example : withheld(example));
   return mapSteps(scenarios, (step, position) => {
     const { examples, slowest } = measured[position]!;
     return {
       ...step,
-      ...(examples.length > 0 && { examples: (hasBodies ? examples : withoutBodies(examples)).map(withStatusName) }),
-      ...(slowest.length > 0 && { slowest: slowest.map(withStatusName) }),
+      ...(examples.length > 0 && { examples: examples.map(shown) }),
+      ...(slowest.length > 0 && { slowest: slowest.map(shown) }),
     };
   });
+}
+
+/** Leaves out what may be personal data, which the generators of `tutti run` always collect for its terminal. */
+function withheld({ body: _body, url: _url, ...example }: RequestExample): RequestExample {
+  const splits = example.splits?.map(({ name, value }) => ({ name, value: withoutPrivate(name, value) }));
+  return { ...example, ...(splits && { splits }) };
 }
 
 function withStatusName(example: RequestExample): RequestExample {

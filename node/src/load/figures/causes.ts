@@ -5,12 +5,13 @@ import { withDetail } from '../../lib/text/with-detail.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import type { ErrorCategory } from '../measure/measurements.ts';
 import { findingsOf } from '../result/findings.ts';
-import type { AssertionFailure, RunReport, StepReport } from '../result/schema/report.ts';
+import type { RunReport, StepReport } from '../result/schema/report.ts';
 import { type NamedStep, stepsOf } from './steps.ts';
+import { type Evidence, evidenceOf, statusOfExample } from './evidence.ts';
 import { givenUpMeaning, errorsByCount, failingStatuses, meaningFor } from './errors.ts';
 
 /** The failures of one step that have the same status, the same failed assertion, or else the same category. */
-export interface Cause {
+export interface Cause extends Pick<Evidence, 'detail' | 'example'> {
   readonly step: NamedStep;
   readonly category: ErrorCategory;
   readonly count: number;
@@ -21,8 +22,6 @@ export interface Cause {
   readonly isGivenUp?: true;
   /** Such as "status 409" or "a timeout". */
   readonly name: string;
-  /** What the name does not say, such as the assertion. May be empty. */
-  readonly detail: string;
 }
 
 export const categoryNames: Readonly<Record<ErrorCategory, string>> = {
@@ -49,29 +48,25 @@ export const causesOf = (report: RunReport): readonly Cause[] =>
 
 export function causesIn(step: NamedStep, category: ErrorCategory, count: number): readonly Cause[] {
   const interrupted = category === 'reset_error' ? interruptedIn(step) : null;
+  const statuses = failingStatuses(step, category);
+  const examples = (step.examples ?? []).filter(({ error }) => error === category);
+  const { assertion, ...evidence } = evidenceOf(step, category, examples, true);
   const general = {
     step,
     category,
     count,
-    id: [category, interrupted, mainAssertionOf(step, category)?.expected].filter(Boolean).join(' '),
+    id: [category, interrupted, assertion?.expected].filter(Boolean).join(' '),
     name: interrupted === null ? nameOf(category) : `an interrupted ${interrupted}`,
-    detail: detailOf(step, category),
+    ...evidence,
   };
   const givenUp = category === 'timeout_error' ? (step.givenUp ?? 0) : 0;
   let left = count - givenUp;
-  const statuses = failingStatuses(step, category);
   const byStatus = statuses.map(([status, responses]): Cause => {
     const own = Math.min(left, responses);
     left -= own;
-    // A step keeps one reason for each category, and not the status to which it belongs.
-    return {
-      ...general,
-      count: own,
-      status,
-      id: status,
-      name: `status ${status}`,
-      ...(statuses.length > 1 && { detail: '' }),
-    };
+    const ofStatus = examples.filter((each) => statusOfExample(each) === status);
+    const { detail, example } = evidenceOf(step, category, ofStatus, statuses.length === 1);
+    return { ...general, count: own, status, id: status, name: `status ${status}`, detail, example };
   });
   const atEnd: Cause = {
     ...general,
@@ -80,6 +75,7 @@ export function causesIn(step: NamedStep, category: ErrorCategory, count: number
     id: 'givenUp',
     name: 'a wait cut off by the end of the run',
     detail: '',
+    example: undefined,
   };
   return [...byStatus, { ...general, count: left }, atEnd].filter((cause) => cause.count > 0);
 }
@@ -100,18 +96,6 @@ function interruptedIn({ kind, stream, httpVersions }: StepReport): 'call' | 'co
 /** A later release may know further categories. */
 const nameOf = (category: ErrorCategory): string =>
   Object.hasOwn(categoryNames, category) ? categoryNames[category] : category;
-
-const mainAssertionOf = (
-  { assertions: { failures = [] } }: StepReport,
-  category: ErrorCategory,
-): AssertionFailure | undefined =>
-  category === 'assertion_failed' ? failures.toSorted((one, other) => other.failed - one.failed)[0] : undefined;
-
-function detailOf(step: StepReport, category: ErrorCategory): string {
-  const assertion = mainAssertionOf(step, category);
-  if (assertion === undefined) return step.errorReasons?.[category] ?? '';
-  return `expected: ${assertion.expected}; found: ${assertion.example}`;
-}
 
 /** Keeps a headline short, however long an assertion is. */
 const maxDetailLength = 100;

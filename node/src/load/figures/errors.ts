@@ -38,7 +38,8 @@ export function explainErrors(steps: readonly StepReport[]): readonly ExplainedE
       const specific = withStatuses(meaning, [...statuses.keys()]);
       const counted = [...statuses].map(([status, times]) => `${status} (${formatCounted(times, 'time')})`);
       const isSaid = statuses.size === 1 && statusClass.test(meaning);
-      const detail = reasonOf(cause, failing) ?? (isSaid ? '' : counted.join(', '));
+      const reason = (statuses.size > 1 ? reasonWithStatus(cause, failing) : undefined) ?? reasonOf(cause, failing);
+      const detail = reason ?? (isSaid ? '' : counted.join(', '));
       return { cause, count, meaning: specific, text: [specific, detail].filter((part) => part !== '').join(': ') };
     })
     .sort((one, other) => other.count - one.count);
@@ -77,6 +78,12 @@ export const withStatuses = (meaning: string, statuses: readonly (string | numbe
 function reasonOf(cause: ErrorCategory, steps: readonly StepReport[]): string | undefined {
   const [reason, other] = [...new Set(steps.flatMap(({ errorReasons }) => errorReasons?.[cause] ?? []))].sort();
   return other === undefined ? reason : `for example, ${reason}`;
+}
+
+/** Among several statuses, a reason belongs to only one. */
+function reasonWithStatus(cause: ErrorCategory, steps: readonly StepReport[]): string | undefined {
+  const example = steps.flatMap(({ examples = [] }) => examples).find(({ error, reason }) => error === cause && reason);
+  return example && `for example, with ${example.grpcStatus ?? example.status}: ${example.reason}`;
 }
 
 const maxStatusesNamed = 5;

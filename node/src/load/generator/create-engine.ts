@@ -5,7 +5,7 @@ import { UsageMeter } from './engine/usage-meter.ts';
 import { systemLoop } from './event-loop.ts';
 import { HttpClient, type HttpPlatform } from './http/client.ts';
 import { createProtocols, type ProtocolModules } from './protocols/protocols.ts';
-import { ExampleSource } from './protocols/request/example-picker.ts';
+import { ExampleSource } from './protocols/request/example-source.ts';
 import { ReadingPool } from './reading/reading-pool.ts';
 import { compileScenarios } from './scenario/compile.ts';
 import { compileData } from './scenario/values/data-source.ts';
@@ -51,7 +51,8 @@ export function createEngine(
   // In a cluster, a slot is named `<node id>/<node session>`. Examples show only the node id.
   const node = share.node.replace(/\/[^/]*$/, '');
   const runMs = (atMs: number): number => engine.runMsAt(atMs);
-  const examples = new ExampleSource(node, plan.showBodies === true, runMs);
+  const unixMs = (atMs: number): number => sources.unixMs() + atMs - nowMs();
+  const examples = new ExampleSource(node, plan.showBodies === true, { runMs, unixMs });
   const protocols = createProtocols({ plan, client, platform, examples, code: parts.code }, parts.modules);
   const sources = new RunContext(plan, parts, nowMs);
   const { authOf, runSecrets, fetchTokens } = sources;
@@ -74,6 +75,7 @@ export function createEngine(
     meter: new UsageMeter(usage, counts, isClosedModel, stalls),
     emit(interval) {
       samples?.flush();
+      examples.finish();
       parts.emit(interval);
     },
     runnerFor(host, measurements) {

@@ -3,7 +3,7 @@ import { errorCategories } from '../plan/statuses.ts';
 import { addTimes, createTimes, type Times } from './answer-times.ts';
 import { encodeHistogram } from './encoding/encode-histogram.ts';
 import { byNumber, count, histogram, list, record, unreadable, type Unchecked } from './encoding/unchecked.ts';
-import { type Examples, maxBodyLength, noExamples } from './examples.ts';
+import { type Examples, maxBodyLength, maxTextLength, noExamples } from './examples.ts';
 import { Histogram } from './histogram/histogram.ts';
 import { SparseHistogram } from './histogram/sparse-histogram.ts';
 import { phases } from './phases.ts';
@@ -108,7 +108,14 @@ export const exampleList = (choose: FieldType<Examples>['add'], most: number): F
   },
 });
 
-function isExample({ atMs, ms, node, status, error, unanswered, traceId, body }: Unchecked<RequestExample>): boolean {
+const isText = (value: unknown): boolean => typeof value === 'string' && value.length <= maxTextLength;
+
+const isListOf = (items: unknown, isItem: (item: Readonly<Record<string, unknown>>) => boolean): boolean =>
+  items === undefined ||
+  (Array.isArray(items) && items.every((item: Record<string, unknown> | null) => item !== null && isItem(item)));
+
+function isExample(example: Unchecked<RequestExample>): boolean {
+  const { atMs, ms, node, status, error, unanswered, traceId, body, sentAt, request, url, reason } = example;
   return (
     Number.isFinite(atMs) &&
     Number.isFinite(ms) &&
@@ -117,6 +124,10 @@ function isExample({ atMs, ms, node, status, error, unanswered, traceId, body }:
     (error === undefined || errorCategories.some((each) => each === error)) &&
     (unanswered === undefined || unanswered === true) &&
     (traceId === undefined || (typeof traceId === 'string' && traceId.length === 32)) &&
+    [sentAt, request, url, reason].every((text) => text === undefined || isText(text)) &&
+    isListOf(example.rows, ({ name, row }) => typeof name === 'string' && Number.isInteger(row)) &&
+    isListOf(example.splits, ({ name, value }) => isText(name) && isText(value)) &&
+    isListOf(example.assertions, ({ number, found }) => Number.isInteger(number) && isText(found)) &&
     (body === undefined || (typeof body === 'string' && body.length <= maxBodyLength))
   );
 }

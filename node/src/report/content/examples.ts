@@ -55,6 +55,22 @@ export function exampleText(example: RequestExample, words: StepWords): string {
   return `${exampleResult(example, words)} after ${exampleTime(example)} (at ${clockTime(atMs)}, node ${node}${trace})`;
 }
 
+/** Returns, for example, "2027-01-08 21:26:34.120". */
+export const sentTime = ({ sentAt = '' }: RequestExample): string => sentAt.replace('T', ' ').replace('Z', '');
+
+/** Says which request it was, as in "GET /items/${item.id}, row 7 of item, instance b". Empty for earlier releases. */
+export function whichRequest({ request, rows = [], splits = [] }: RequestExample): string {
+  const values = [
+    ...rows.map(({ name, row }) => `row ${row} of ${name}`),
+    ...splits.map(({ name, value }) => `${name} ${value}`),
+  ];
+  return [...(request === undefined ? [] : [request]), ...values].join(', ');
+}
+
+/** Returns why this very request has failed, or an empty text. */
+export const exampleReason = ({ reason, assertions = [] }: RequestExample): string =>
+  reason ?? assertions.map(({ number, found }) => `assertion ${number} found ${found}`).join('; ');
+
 const bodyNotes = {
   withheld: 'Bodies are left out, because they may hold personal data. config.showBodies adds them.',
   terminal: 'Bodies appear only here. config.showBodies adds them to reports.',

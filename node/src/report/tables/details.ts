@@ -2,14 +2,17 @@ import { capitalized, clockTime, formatMs } from '../../lib/text/format-number.t
 import type { RunReport } from '../../load/result/schema/report.ts';
 import {
   bodiesNote,
+  exampleReason,
   exampleResult,
   exampleTime,
   failedExamples,
+  sentTime,
   slowestRequests,
   type StepExample,
+  whichRequest,
 } from '../content/examples.ts';
 import { phaseNames, type PhaseRow, phasesIn } from '../content/phases.ts';
-import { figure, type Table, tableOf, text, stepColumn } from './table.ts';
+import { type Column, figure, type Table, tableOf, text, stepColumn } from './table.ts';
 
 /** The tables that explain why a run was slow, and which responses failed. */
 
@@ -29,21 +32,28 @@ export function phaseTable(rows: readonly PhaseRow[]): Table<PhaseRow> {
   return tableOf('Time by phase', rows, columns, phasesNote);
 }
 
-/** Omits the columns of bodies and trace ids if no example has them. */
+const rowsNote = 'Rows of test data count from 1, without the header.';
+
+/** Omits the columns that no example has. */
 function tableOfExamples(title: string, examples: readonly StepExample[], note: string | null): Table {
-  const has = (field: 'body' | 'traceId'): boolean => examples.some((example) => example[field] !== undefined);
+  const has = (field: keyof StepExample): boolean => examples.some((example) => example[field] !== undefined);
+  const ifAny = (column: Column<StepExample>): Column<StepExample>[] => (examples.some(column.cell) ? [column] : []);
   const columns = [
     text<StepExample>('Step', ({ step }) => step, { id: 'step' }),
     figure('Time', exampleTime),
     text<StepExample>('Result', (example) => exampleResult(example, example.words)),
+    ...ifAny(text('Reason', exampleReason)),
     ...(has('body') ? [text<StepExample>('Start of the body', ({ body = '' }) => body)] : []),
+    ...ifAny(text('Request', whichRequest)),
+    ...ifAny(text('Address', ({ url = '' }) => url)),
+    ...ifAny(text('Sent (UTC)', sentTime, { isUnbroken: true })),
     figure<StepExample>('At', ({ atMs }) => clockTime(atMs)),
     text<StepExample>('Node', ({ node }) => node, { isUnbroken: true }),
     ...(has('traceId')
       ? [text<StepExample>('Trace id', ({ traceId = '' }) => traceId, { isUnbroken: true, link: ({ link }) => link })]
       : []),
   ];
-  return tableOf(title, examples, columns, note);
+  return tableOf(title, examples, columns, has('rows') ? `${note ?? ''} ${rowsNote}`.trim() : note);
 }
 
 export const exampleTable = (report: RunReport): Table =>

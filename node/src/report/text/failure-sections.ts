@@ -2,8 +2,15 @@ import { sumBy } from '../../lib/sum.ts';
 import { stepsOf } from '../../load/figures/steps.ts';
 import { type Cause, causesOf, causeText } from '../../load/figures/causes.ts';
 import { wordsOf } from '../../load/measure/kinds/kinds.ts';
-import type { RunReport, StepReport } from '../../load/result/schema/report.ts';
-import { bodiesNote, exampleText, slowestRequests } from '../content/examples.ts';
+import type { RequestExample, RunReport, StepReport } from '../../load/result/schema/report.ts';
+import {
+  bodiesNote,
+  exampleReason,
+  exampleText,
+  sentTime,
+  slowestRequests,
+  whichRequest,
+} from '../content/examples.ts';
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
 import type { Detail } from './detail.ts';
 import { losses } from '../content/problems.ts';
@@ -26,21 +33,24 @@ export function whatFailed(report: RunReport, colors: Colors, width: number, det
     ...shown.map((cause, at) => ({
       count: cause.count,
       text: `${cause.step.title}: ${causeText(cause)} (${cause.category})`,
-      body: at < detail.bodies && bodies.indexOf(bodies[at]!) === at ? bodies[at]! : '',
+      example:
+        at < detail.bodies && bodies[at] !== '' && bodies.indexOf(bodies[at]!) === at
+          ? [bodies[at]!, ...sentLines(cause.example!)]
+          : [],
     })),
     ...(detail.hasLosses ? losses(report) : []).map(({ what, count, meaning }) => ({
       count,
       text: `${what}: ${meaning}`,
-      body: '',
+      example: [],
     })),
   ];
   if (entries.length === 0) return [];
   const countWidth = Math.max(...entries.map(({ count }) => formatCount(count).length));
   const indent = ' '.repeat(countWidth + 4);
   const fit = (line: string): TextLines => (detail.wrapsCauses ? wrap(line, width, indent) : [clip(line, width)]);
-  const lines = entries.flatMap(({ count, text, body }) => [
+  const lines = entries.flatMap(({ count, text, example }) => [
     ...fit(`  ${formatCount(count).padStart(countWidth)}  ${text}`),
-    ...(body === '' ? [] : [colors.dim(clip(indent + body, width))]),
+    ...example.map((line) => colors.dim(clip(indent + line, width))),
   ]);
   const rest = sumBy(causes.slice(detail.causes), ({ count }) => count);
   const more = rest === 0 ? [] : [`  and ${formatCounted(rest, 'more failure')}, in other steps or with other causes`];
@@ -48,12 +58,18 @@ export function whatFailed(report: RunReport, colors: Colors, width: number, det
 }
 
 /** Returns the start of a response that failed with this cause, or an empty text. */
-function bodyOf({ step, category, status }: Cause): string {
-  const example = step.examples?.find(
-    (each) => each.error === category && (status === undefined || String(each.grpcStatus ?? each.status) === status),
-  );
-  return example?.body ? `${bodyLabelOf(step)}: ${example.body}` : '';
+const bodyOf = ({ step, example }: Cause): string => (example?.body ? `${bodyLabelOf(step)}: ${example.body}` : '');
+
+/** Says when the request was sent, and which one it was. The examples of earlier releases do not know. */
+function sentLines(example: RequestExample): TextLines {
+  if (example.sentAt === undefined) return [];
+  return [[`sent ${sentTime(example)} UTC`, whichRequest(example)].filter((part) => part !== '').join(': ')];
 }
+
+const requestLines = (example: RequestExample): TextLines => [
+  ...sentLines(example),
+  ...(example.url === undefined ? [] : [`address: ${example.url}`]),
+];
 
 const bodyLabelOf = (step: StepReport): string => (wordsOf(step).awaited === 'response' ? 'body' : 'message');
 
@@ -109,7 +125,13 @@ export function exampleLines(step: StepReport): TextLines {
   return examples.flatMap((example, at) => {
     const { body = '' } = example;
     const isNew = body !== '' && body !== examples[at - 1]?.body;
-    return [`example: ${exampleText(example, words)}`, ...(isNew ? [`  ${label}: ${body}`] : [])];
+    const reason = exampleReason(example);
+    const details = [
+      ...requestLines(example),
+      ...(reason === '' ? [] : [`reason: ${reason}`]),
+      ...(isNew ? [`${label}: ${body}`] : []),
+    ];
+    return [`example: ${exampleText(example, words)}`, ...details.map((line) => `  ${line}`)];
   });
 }
 
@@ -118,6 +140,7 @@ const maxSlowest = 5;
 export function slowest(report: RunReport, colors: Colors, width: number): TextLines {
   const lines = slowestRequests(report, maxSlowest).flatMap((each) => [
     ...wrap(`  step ${each.step}: ${exampleText(each, each.words)}`, width, '    '),
+    ...requestLines(each).flatMap((line) => wrap(`    ${line}`, width, '      ')),
     // A terminal cannot open an address that is broken into lines.
     ...(each.link === null ? [] : [`    ${each.link}`]),
   ]);

@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { RunSecrets } from '../../../../node/src/load/secrets/run-secrets.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import { decodeMeasurements } from '../../../../node/src/load/measure/encoding/encoding.ts';
 import { sumOfSteps } from '../../../../node/src/load/measure/merge.ts';
@@ -401,7 +402,24 @@ describe('examples', () => {
     expect(slowest!.map(({ ms }) => ms)).toEqual([near(900), near(900), near(900)]);
   });
 
-  it('have neither bodies nor trace ids unless the plan asks for them', () => {
-    expect(Object.keys(stepWith('').examples![0]!)).toEqual(['atMs', 'ms', 'node', 'status', 'error']);
+  it('have no bodies, addresses or trace ids unless the plan asks for them', () => {
+    expect(Object.keys(stepWith('').examples![0]!)).toEqual([
+      'atMs',
+      'ms',
+      'node',
+      'status',
+      'error',
+      'sentAt',
+      'request',
+    ]);
+  });
+
+  it('mask only the slow requests that remain, even if each request is slower than the one before', () => {
+    const maskFor = vi.spyOn(RunSecrets.prototype, 'maskFor');
+    onTestFinished(() => maskFor.mockRestore());
+    const report = reportOf({ responseMs: (atMs) => 10 + atMs / 100 }, { config: 'showBodies: true' });
+    const { requests, slowest } = report.scenarios[0]!.steps[0]!;
+    expect(slowest!.filter(({ url }) => url !== undefined)).toHaveLength(3);
+    expect(maskFor.mock.calls.length).toBeLessThan(requests / 10);
   });
 });

@@ -1,6 +1,6 @@
 import type { Plan } from '../../plan/plan.ts';
 import type { HttpClient, HttpPlatform } from '../http/client.ts';
-import type { ExampleSource } from './request/example-picker.ts';
+import type { ExampleSource } from './request/example-source.ts';
 import type { StepContext } from '../scenario/step-protocol.ts';
 import type { CodeThread } from '../code/code-thread.ts';
 

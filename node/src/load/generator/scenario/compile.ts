@@ -1,10 +1,11 @@
 import { invariant } from '../../../lib/invariant.ts';
 import { columnVariables, flowOf, hasLastingUsers, isRepeatedStep, rowsIn, variablesSetBy } from '../../plan/flow.ts';
 import { planLimits } from '../../plan/limits.ts';
-import { kindOf, loadsResources } from '../../plan/steps.ts';
+import { kindOf, loadsResources, requestOf } from '../../plan/steps.ts';
 import type { FlowKey, FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
 import { scheduleOf } from '../../plan/schedules.ts';
 import { maskExpression } from '../../secrets/mask-expression.ts';
+import { maskRequest } from '../../secrets/mask-request.ts';
 import { RunSecrets } from '../../secrets/run-secrets.ts';
 import type { Action, Authorizer, CompiledStep, Condition, Repeat } from './flow/actions.ts';
 import { compileEffect } from './flow/effects.ts';
@@ -38,6 +39,8 @@ export interface CompiledScenario extends UserRules, Readonly<Record<FlowKey, re
   readonly hasConnectionsPerIteration: boolean;
   readonly hasScenarioIteration: boolean;
   readonly secrets: RunSecrets;
+  /** As in `StepContext`, for the step at this row. */
+  readonly spelledRequest: (row: number) => string | null;
   /** Null outside the load. */
   readonly splitter: Splitter | null;
   readonly metricTypes: ReadonlyMap<string, MetricType>;
@@ -93,6 +96,10 @@ export function compileScenarios(
       userVariables: isLasting ? [...columnVariables(plan, userSets), ...variablesSetBy(scenario, onStart)] : null,
       accountOf: login ? compileAccount(plan, scenario, login) : null,
       secrets,
+      spelledRequest(row) {
+        const request = requestOf(scenario.steps[row]!);
+        return request && maskRequest(request, secrets.mask);
+      },
       splitter,
       metricTypes: new Map(
         plan.metrics?.filter(({ name }) => !queryOf(plan, name)).map(({ name, type }) => [name, type]),

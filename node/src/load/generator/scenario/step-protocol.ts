@@ -1,6 +1,7 @@
 import type { NameValue, Step } from '../../plan/plan.ts';
 import type { Segment } from '../../measure/during-load.ts';
 import type { ErrorCategory, StepMeasurements } from '../../measure/measurements.ts';
+import type { RequestExample } from '../../result/schema/report.ts';
 import type { TrafficMask } from '../../secrets/traffic-mask.ts';
 import type { Response } from '../response.ts';
 import type { Extractor } from './response/extractor.ts';
@@ -102,6 +103,17 @@ export interface StepContext {
   readonly sample: RequestSample | null;
   /** Returns the mask that every text must pass before it is recorded. It is slow to build, so call this only to record a text. */
   mask(): TrafficMask;
+  /** Like `mask`, but only notes the secrets. The returned function builds the mask, also after the attempt. */
+  deferMask(): () => TrafficMask;
+  /** Returns the method and the path of the step as a shared plan spells them, or null if it has none. It is slow. */
+  spelledRequest(): string | null;
+  /** Returns the rows of test data that the iteration holds. */
+  rows(): NonNullable<RequestExample['rows']>;
+  /** After `judge`: the number of the first assertion that the response has failed, and what the assertions have found. */
+  readonly firstFailedAssertion: number | undefined;
+  findings(): NonNullable<RequestExample['assertions']>;
+  /** Hears the reason with which `end` fails this attempt, if there is one. It is not masked yet. */
+  onReason: ((reason: string) => void) | null;
   /** Returns a function that writes this attempt's sample. A protocol calls it when it counts the request, after the step. */
   deferSample(): (status: number | undefined) => void;
   /** Returns the latest start of a step that a `since` names, or undefined if it has not run in this iteration. */

@@ -199,6 +199,20 @@ const example = object({
   unanswered: optional(z.literal(true)),
   /** The trace id from the request's `traceparent` header, if it had one. */
   traceId: optional(text),
+  /** When the request was sent, in UTC by the clock of its node. This field and the next six are omitted up to 0.9.0. */
+  sentAt: optional(text),
+  /** The method and the path as the shared plan spells them. Omitted for a message, a resource and a call of code. */
+  request: optional(text),
+  /** The address as it was sent, before any redirect. It is kept like a body (see `run.bodies`), also in `slowest`. */
+  url: optional(text),
+  /** The iteration's rows, by the name of the data set or file. They count from 1, without a header or empty lines. */
+  rows: optional(list(object({ name: text, row: amount }))),
+  /** The request's values of the splits. */
+  splits: optional(list(object({ name: text, value: text }))),
+  /** Why this request failed, if its status and `error` do not say it all. Not in `slowest`. */
+  reason: optional(text),
+  /** For `assertion_failed`, what up to three assertions found in this response. `number` counts from 1. */
+  assertions: optional(list(object({ number: amount, found: text }))),
   /** Up to 200 characters of the response body (see `run.bodies`), with an ellipsis if it is cut. Not in `slowest`. */
   body: optional(text),
 });

@@ -69,7 +69,7 @@ const run = object({
    */
   rules: optional(z.custom<2 | 3 | 4 | 5 | 6>((value) => amount.safeParse(value).success)),
   /**
-   * Whether examples include the start of the response body. `shown` means that the plan has `config.showBodies`.
+   * Whether examples include the address and the start of the response body. `shown` means that the plan has `config.showBodies`.
    * `terminal` marks the report that `tutti run` prints, which has bodies in any case. Omitted whenever `rules` is
    * omitted.
    */

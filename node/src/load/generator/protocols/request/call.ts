@@ -112,7 +112,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     return isOpen && !owesFirstEvent(this.context.measured, this.#request);
   }
 
-  get firstRequest(): HttpRequest {
+  override get firstRequest(): HttpRequest {
     return this.#firstRequest;
   }
 

@@ -1,50 +1,25 @@
-import {
-  addsToFailures,
-  failuresOf,
-  maxBodyLength,
-  maxExamples,
-  noExamples,
-  slowestOf,
-} from '../../../measure/examples.ts';
+import { addsToFailures, failuresOf, maxExamples, noExamples, slowestOf } from '../../../measure/examples.ts';
 import type { ErrorCategory } from '../../../measure/measurements.ts';
 import { noStatus } from '../../../measure/statuses.ts';
 import type { RequestExample } from '../../../result/schema/report.ts';
 import type { HttpRequest } from '../../http/request.ts';
 import type { Response } from '../../response.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
+import type { ExampleSource } from './example-source.ts';
+import { bodyOf, deferTexts, fitted } from './example-texts.ts';
 import { traceIdOf } from './traceparent.ts';
-
-/** Masking a body takes up to a millisecond, and hundreds of steps may begin to fail at once. */
-const maxFailuresPerSecond = 50;
-
-/** What the examples of all steps of a generator have in common. */
-export class ExampleSource {
-  readonly node: string;
-  readonly hasBodies: boolean;
-  /** Converts an instant on the monotonic clock to run time. */
-  readonly runMs: (atMs: number) => number;
-  #second = 0;
-  #failures = 0;
-
-  constructor(node: string, hasBodies: boolean, runMs: (atMs: number) => number) {
-    this.node = node;
-    this.hasBodies = hasBodies;
-    this.runMs = runMs;
-  }
-
-  mayTakeFailure(nowMs: number): boolean {
-    const second = Math.floor(nowMs / 1_000);
-    if (second > this.#second) [this.#second, this.#failures] = [second, 0];
-    return this.#failures++ < maxFailuresPerSecond;
-  }
-}
 
 /** A request that has ended, or was cancelled at the end of the run. */
 export interface EndedRequest {
   readonly context: StepContext;
   /** As it was last sent. */
   readonly request: Pick<HttpRequest, 'headers'>;
+  /** As it was sent before any redirect. A call of code has no address. */
+  readonly firstRequest: Partial<HttpRequest>;
+  readonly sentAtMs: number;
   readonly response: Response | null;
+  /** The server's address, if its host has several. */
+  readonly address: string | null;
   /** May be `noStatus`. A gRPC call has a status even without a response. */
   readonly status: number;
   readonly failure: ErrorCategory | null;
@@ -62,6 +37,8 @@ export class ExamplePicker {
   #failures = noExamples;
   #slowest = noExamples;
   #slowAboveMs = -Infinity;
+  /** The step's request as the plan spells it. Undefined until the first example needs it. */
+  #spelled: string | null | undefined;
 
   constructor(source: ExampleSource) {
     this.#source = source;
@@ -73,26 +50,48 @@ export class ExamplePicker {
   }
 
   offer(ended: EndedRequest): void {
-    const { context, response, failure, ms, isTimed } = ended;
-    const { measured, plannedMs } = context;
-    if (isTimed && ms > this.#slowAboveMs) {
-      const slow = [this.#exampleOf(ended)];
-      measured.slowest = slowestOf(measured.slowest, slow);
-      this.#slowest = slowestOf(this.#slowest, slow);
-      this.#slowAboveMs = this.#slowest[maxExamples - 1]?.ms ?? -Infinity;
-    }
-    if (failure === null || !addsToFailures(this.#failures, failure, statusOf(ended))) return;
-    if (!this.#source.mayTakeFailure(plannedMs + ms)) return;
-    const body = this.#source.hasBodies && response !== null ? bodyOf(context, response) : '';
-    const failed = [{ ...this.#exampleOf(ended), ...(body !== '' && { body }) }];
-    measured.examples = failuresOf(measured.examples, failed);
-    this.#failures = failuresOf(this.#failures, failed);
+    if (ended.isTimed && ended.ms > this.#slowAboveMs) this.#takeSlow(ended);
+    const { context, failure, ms } = ended;
+    if (failure === null) return;
+    const assertion = failure === 'assertion_failed' ? context.firstFailedAssertion : undefined;
+    if (!addsToFailures(this.#failures, failure, statusOf(ended), assertion)) return;
+    if (this.#source.mayTakeFailure(context.plannedMs + ms)) this.#takeFailure(ended);
+  }
+
+  #takeSlow(ended: EndedRequest): void {
+    const { measured } = ended.context;
+    const { unfinished, hasBodies } = this.#source;
+    const example = this.#exampleOf(ended);
+    const candidates = [...this.#slowest, example];
+    unfinished.set(example, deferTexts(ended, hasBodies));
+    measured.slowest = slowestOf(measured.slowest, [example]);
+    this.#slowest = slowestOf(this.#slowest, [example]);
+    for (const each of candidates) if (!this.#slowest.includes(each)) unfinished.delete(each);
+    this.#slowAboveMs = this.#slowest[maxExamples - 1]?.ms ?? -Infinity;
+  }
+
+  #takeFailure(ended: EndedRequest): void {
+    const { context, response, failure } = ended;
+    const { hasBodies } = this.#source;
+    const body = hasBodies && response !== null ? bodyOf(context, response) : '';
+    const found = failure === 'assertion_failed' ? context.findings() : [];
+    const example: RequestExample = {
+      ...this.#exampleOf(ended),
+      ...deferTexts(ended, hasBodies)(),
+      ...(found.length > 0 && { assertions: found.map((each) => ({ ...each, found: fitted(each.found) })) }),
+      ...(body !== '' && { body }),
+    };
+    context.onReason = (reason) => Object.assign(example, { reason: fitted(context.mask().excerpt(reason)) });
+    context.measured.examples = failuresOf(context.measured.examples, [example]);
+    this.#failures = failuresOf(this.#failures, [example]);
   }
 
   #exampleOf(ended: EndedRequest): RequestExample {
     const { context, request, response, failure, ms } = ended;
     const traceId = traceIdOf(request);
     const status = statusOf(ended);
+    const rows = context.rows();
+    if (this.#spelled === undefined) this.#spelled = context.spelledRequest();
     return {
       atMs: Math.max(0, Math.round(this.#source.runMs(context.plannedMs))),
       ms: Math.round(ms * 1_000) / 1_000,
@@ -101,14 +100,11 @@ export class ExamplePicker {
       ...(failure !== null && { error: failure }),
       ...(response === null && (failure === null || failure === 'timeout_error') && { unanswered: true }),
       ...(traceId !== undefined && { traceId }),
+      sentAt: new Date(this.#source.unixMs(ended.sentAtMs)).toISOString(),
+      ...(this.#spelled !== null && { request: fitted(this.#spelled) }),
+      ...(rows.length > 0 && { rows }),
     };
   }
 }
 
 const statusOf = ({ status }: EndedRequest): number | undefined => (status === noStatus ? undefined : status);
-
-/** Returns the start of the body on one line. */
-function bodyOf(context: StepContext, response: Response): string {
-  const line = context.mask().excerpt(response.bodyText()).replace(/\s+/g, ' ').trim();
-  return (line.length > maxBodyLength ? `${line.slice(0, maxBodyLength - 1)}…` : line).toWellFormed();
-}

@@ -10,7 +10,7 @@ import type { ResponseChecker } from '../../scenario/response/response-checker.t
 import { compileStream, streamHeaders, type StreamTranscript } from '../stream/stream-reader.ts';
 import { binHeaders, BinRecorder } from './bin-recorder.ts';
 import { Call, type ResponseReader } from './call.ts';
-import type { ExampleSource } from './example-picker.ts';
+import type { ExampleSource } from './example-source.ts';
 import { redirectStatuses } from '../../../plan/statuses.ts';
 import { hasVariableMethod, isRead } from '../../../syntax/values/methods.ts';
 import { RequestSender } from './request-sender.ts';

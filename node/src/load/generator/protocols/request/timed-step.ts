@@ -8,7 +8,7 @@ import type { HttpRequest } from '../../http/request.ts';
 import { reportedStatus, type Response } from '../../response.ts';
 import type { SplitOutcome } from '../../scenario/metrics/splitter.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
-import type { ExamplePicker } from './example-picker.ts';
+import type { EndedRequest, ExamplePicker } from './example-picker.ts';
 import type { ThresholdWatch } from './threshold-watch.ts';
 import { traceIdOf } from './traceparent.ts';
 import { Histogram } from '../../../measure/histogram/histogram.ts';
@@ -42,6 +42,11 @@ export abstract class TimedStep {
   protected abstract get request(): Pick<HttpRequest, 'headers'>;
   /** When the latest event or message arrived, if the step reads a feed. */
   protected abstract get fedAtMs(): number | null;
+
+  /** As it was sent before any redirect. Examples take its address. */
+  protected get firstRequest(): EndedRequest['firstRequest'] {
+    return this.request;
+  }
 
   /** The address of the server, if its host has several. */
   protected get address(): string | null {
@@ -198,8 +203,9 @@ export abstract class TimedStep {
       if (status !== noStatus) sample.status = status;
       if (isTimed) [sample.responseMs, sample.serviceMs] = [ms, nowMs - this.sentAtMs];
     }
-    if (this.#picker?.wants(failure, ms))
-      this.#picker.offer({ context: this.context, request: this.request, response, status, failure, ms, isTimed });
+    if (this.#picker?.wants(failure, ms) !== true) return;
+    const { context, request, firstRequest, sentAtMs } = this;
+    this.#picker.offer({ context, request, firstRequest, sentAtMs, response, address, status, failure, ms, isTimed });
   }
 }
 

@@ -78,13 +78,18 @@ export function sinkOf(
 }
 
 /** Returns the mask for the secrets that an iteration holds, and for those of its latest request. */
-export function maskOf({ scenario, state, variables }: IterationState, sent: Sent | null): TrafficMask {
+export const maskOf = (iteration: IterationState, sent: Sent | null): TrafficMask => deferMask(iteration, sent)();
+
+/** Like `maskOf`, but leaves the slow part to the first call of the returned function. */
+export function deferMask({ scenario, state, variables }: IterationState, sent: Sent | null): () => TrafficMask {
   const { path = '', headers = [], body } = sent ?? {};
   const cookies = [...(state.cookies?.values() ?? [])].map(([name, value]) => `Cookie: ${name}=${value}`);
-  return scenario.secrets.maskFor({
+  const held = {
     variables: variables.export(),
     secrets: variables.secrets(),
     headers: [...headers.map(({ name, value }) => `${name}: ${value}`), ...cookies],
     sent: [path, Buffer.isBuffer(body) ? body.toString('utf8', 0, maxHeldLength) : ''],
-  });
+  };
+  let mask: TrafficMask | undefined;
+  return () => (mask ??= scenario.secrets.maskFor(held));
 }

@@ -7,6 +7,7 @@ import type { Response } from '../../response.ts';
 import type { ArrivedResponse, TimedCheck } from '../reading/background-reader.ts';
 import { readResponse, type Checked } from '../reading/read-response.ts';
 import { Stopwatch } from '../reading/reading-cost.ts';
+import type { FailedResponse } from '../response/response-checker.ts';
 import { ResponseView, type RequestChain } from '../response/response-view.ts';
 import type { ResourceQueue, StepContext } from '../step-protocol.ts';
 import type { CompiledStep, Condition } from './actions.ts';
@@ -31,6 +32,8 @@ export class ResponseJudge {
   #round = 1;
   /** What `readInBackground` has found, until `judge` takes it. */
   #read: TimedCheck | null = null;
+  /** The attempt's response, if it has failed assertions. */
+  #failed: FailedResponse | null = null;
 
   constructor(context: StepContext, host: FlowHost) {
     this.#context = context;
@@ -44,6 +47,19 @@ export class ResponseJudge {
     this.holds = false;
     this.unmet = '';
     this.retryAfterMs = this.resources = null;
+  }
+
+  /** Lets go of the response. */
+  endAttempt(): void {
+    this.#failed = null;
+  }
+
+  get firstFailedAssertion(): number | undefined {
+    return this.#failed === null ? undefined : this.#failed.positions[0]! + 1;
+  }
+
+  findings(): ReturnType<StepContext['findings']> {
+    return this.#failed === null ? [] : this.#step.checker.findings(this.#failed, this.#context.mask());
   }
 
   prefersBackground(response: Response): boolean {
@@ -103,6 +119,7 @@ export class ResponseJudge {
     this.hasExtracted ||= missing !== null;
     try {
       if (failedAssertions !== null) checker.count(failedAssertions, view, this.#context, read !== null);
+      if (failedAssertions?.length) this.#failed = { view, positions: failedAssertions, isCostly: read !== null };
       if (problem !== null) return this.#breakOff(problem, byStatus);
       if (findings.resources) this.resources = resources!.queue(findings.resources, this.#context, chain!);
       if (this.resources?.isCut === true) return this.#breakOff(tooManyResources, byStatus);

@@ -7,6 +7,7 @@ import type { Response } from '../../response.ts';
 import { pauseBeforeGivingUpMs } from '../values/pause.ts';
 import type { Action, CompiledStep, Credentials } from './actions.ts';
 import type { RequestSample, ResourceQueue, Scope, Sent, StepContext, StepStart } from '../step-protocol.ts';
+import { rowsIn } from '../values/data-source.ts';
 import type { Random } from '../values/random.ts';
 import type { ArrivedResponse } from '../reading/background-reader.ts';
 import type { RequestChain } from '../response/response-view.ts';
@@ -14,7 +15,7 @@ import type { UserState } from '../users/user-state.ts';
 import type { Variables } from '../values/variables.ts';
 import type { IterationState } from './iteration-state.ts';
 import type { Failure } from './observer.ts';
-import { beginGroup, countFailure, endGroup, maskOf, sinkOf } from './recording.ts';
+import { beginGroup, countFailure, deferMask, endGroup, maskOf, sinkOf } from './recording.ts';
 import { waitAfterError } from './retry.ts';
 import type { MetricSink } from '../metrics/metric-sink.ts';
 import { ResponseJudge } from './response-judge.ts';
@@ -34,6 +35,7 @@ export abstract class StepRunner implements StepContext {
   sent: Sent | null = null;
   built: StepContext['built'] = null;
   sample: RequestSample | null = null;
+  onReason: StepContext['onReason'] = null;
   readonly iteration: IterationState;
   /** The think times and waits for tokens so far, which the time of a group leaves out. */
   protected pausedMs = 0;
@@ -96,6 +98,26 @@ export abstract class StepRunner implements StepContext {
     return maskOf(this.iteration, this.sent);
   }
 
+  deferMask(): () => TrafficMask {
+    return deferMask(this.iteration, this.sent);
+  }
+
+  spelledRequest(): string | null {
+    return this.iteration.scenario.spelledRequest(this.step!.row);
+  }
+
+  rows(): ReturnType<StepContext['rows']> {
+    return rowsIn(this.iteration.scenario.data, this.variables);
+  }
+
+  get firstFailedAssertion(): number | undefined {
+    return this.#judge.firstFailedAssertion;
+  }
+
+  findings(): ReturnType<StepContext['findings']> {
+    return this.#judge.findings();
+  }
+
   deferSample(): (status: number | undefined) => void {
     const { measured, plannedMs, sample, user } = this;
     return (status) => {
@@ -138,6 +160,9 @@ export abstract class StepRunner implements StepContext {
     const { observer } = this.iteration.host;
     const wasSent = category !== 'template_error' && category !== 'auth_error';
     const failure = category === null ? null : { row: step.row, category, reason: reason || this.#judge.unmet };
+    if (failure !== null && failure.reason !== '') this.onReason?.(failure.reason);
+    this.onReason = null;
+    this.#judge.endAttempt();
     if (wasSent) this.#tallyBegun();
     if (failure === null && step.records?.hasSubject === false) step.records.run(this.metricSink(), this.variables);
     if (step.part === 'opening' && failure === null) this.segment = null;

@@ -1,6 +1,8 @@
-import { withWorkLimit } from '../../../../lib/work-limit.ts';
+import { whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
 import type { Step } from '../../../plan/plan.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
+import { maxAssertions } from '../../../measure/examples.ts';
+import type { RequestExample } from '../../../result/schema/report.ts';
 import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
 import { compileAssertion, type CompiledAssertion, compileStatusTest, type StatusTest } from './assertion.ts';
 import type { ResponseView } from './response-view.ts';
@@ -13,6 +15,13 @@ import type { Variables } from '../values/variables.ts';
 
 const none: readonly number[] = [];
 
+/** A response with the positions of the assertions that it fails. `isCostly` says that reading it blocks the generator. */
+export interface FailedResponse {
+  readonly view: ResponseView;
+  readonly positions: readonly number[];
+  readonly isCostly: boolean;
+}
+
 /** Checks the responses of a step against its assertions, and decides whether the step succeeded. */
 export class ResponseChecker {
   readonly needsBody: boolean;
@@ -24,6 +33,8 @@ export class ResponseChecker {
   readonly #statuses: StatusCodes | null;
   /** The latest example of each assertion that has failed. */
   readonly #examples: string[] = [];
+  /** The assertions for which `findings` has read a costly response. */
+  readonly #explained = new Set<number>();
 
   constructor(step: Step) {
     this.#statuses = kindOf(step).statuses;
@@ -86,6 +97,25 @@ export class ResponseChecker {
     }
     measured.assertionsFailed += failed.length;
     measured.assertionsPassed += this.#assertions.length - failed.length;
+  }
+
+  /**
+   * Says what the first assertions have found in this very response, for its example. It reads a costly response only
+   * once for each assertion. Never throws.
+   */
+  findings(
+    { view, positions, isCostly }: FailedResponse,
+    mask: TrafficMask,
+  ): NonNullable<RequestExample['assertions']> {
+    if (isCostly && this.#explained.has(positions[0]!)) return [];
+    if (isCostly) this.#explained.add(positions[0]!);
+    return positions.slice(0, maxAssertions).map((at) => {
+      try {
+        return { number: at + 1, found: withWorkLimit(() => this.#assertions[at]!.example(view, mask)) };
+      } catch (error) {
+        return { number: at + 1, found: `nothing, because ${mask.excerpt(whyEvaluationFailed(error))}` };
+      }
+    });
   }
 
   /**

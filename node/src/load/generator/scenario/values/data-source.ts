@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { type Cell, type IndexedTable, indexTable, readList, TableRows } from '../../../plan/rows.ts';
 import type { DataSet, DataTable, LargeFile, Plan } from '../../../plan/plan.ts';
+import type { RequestExample } from '../../../result/schema/report.ts';
 import type { Variables, VariableSources } from './variables.ts';
 import { invariant } from '../../../../lib/invariant.ts';
 
@@ -39,12 +40,14 @@ export function compileData(
     read.set(position, rows);
     const names = table.columns.map((column) => (set && column !== '' ? `${set.name}.${column}` : column));
     if (set && table.hasWholeRows) names.push(set.name);
+    const first = names.findIndex((name) => name !== '');
     return {
       name: (set ?? table).name,
       variables: names.filter((name) => name !== ''),
       setRow: (row, variables) => {
         const cells: readonly Cell[] = rows.row(row);
-        for (let at = 0; at < names.length; at++) variables.assign(names[at]!, cells[at]!);
+        for (let at = 0; at < names.length; at++)
+          variables.assign(names[at]!, at === first ? { ...cells[at]!, row } : cells[at]!);
       },
       noRow: set ? whyNoRow(set) : `${table.name} has no unused row left for this user (strategy: unique)`,
     };
@@ -54,6 +57,13 @@ export function compileData(
     sets: used.map((at) => sourceOf(sets[at]!.table, sets[at])),
   }));
 }
+
+/** Returns the rows that the variables hold, counted from 1. */
+export const rowsIn = ({ file, sets }: ScenarioData, variables: Variables): NonNullable<RequestExample['rows']> =>
+  [...(file === null ? [] : [file]), ...sets].flatMap(({ name, variables: [first = ''] }) => {
+    const row = variables.own(first)?.row;
+    return row === undefined ? [] : { name, row: row + 1 };
+  });
 
 const whyNoRow = ({ name, per }: DataSet): string =>
   per === 'user'

@@ -16,9 +16,11 @@ export type { Value };
 /** What an iteration holds under a name. An entry with `isUnset` hides any value from outside a loop, the plan or the setup. */
 export interface Entry extends Value {
   readonly isUnset?: true;
+  /** The position of the row of test data, on its first column. So it follows the value into loops and later iterations. */
+  readonly row?: number;
 }
 
-const valueIn = (entry: Entry | undefined): Value | undefined => (entry?.isUnset ? undefined : entry);
+const valueIn = (entry: Entry | undefined): Entry | undefined => (entry?.isUnset ? undefined : entry);
 
 export interface NamedValue extends Value {
   readonly name: string;
@@ -154,7 +156,7 @@ export class Variables implements Scope {
   }
 
   /** Returns the value of a variable if a step or a data row has set it. */
-  own(name: string): Value | undefined {
+  own(name: string): Entry | undefined {
     return valueIn(this.#values.get(name) ?? this.#outer?.variables.own(name));
   }
 
@@ -182,7 +184,7 @@ export class Variables implements Scope {
 
   /** Like `export`, but also lists the variables that have been unset. */
   entries(): readonly (NamedValue & Entry)[] {
-    return [...this.#visible()].map(([name, value]) => ({ ...value, name }));
+    return [...this.#visible()].map(([name, { row: _row, ...value }]) => ({ ...value, name }));
   }
 
   #visible(): ReadonlyMap<string, Entry> {

@@ -1,0 +1,32 @@
+import { maxBodyLength, maxTextLength } from '../../../measure/examples.ts';
+import type { RequestExample } from '../../../result/schema/report.ts';
+import type { Response } from '../../response.ts';
+import type { StepContext } from '../../scenario/step-protocol.ts';
+import type { EndedRequest } from './example-picker.ts';
+
+// The texts of an example that come from the traffic, and so have to be masked.
+
+export const fitted = (text: string, maxLength = maxTextLength): string =>
+  (text.length > maxLength ? `${text.slice(0, maxLength - 1)}…` : text).toWellFormed();
+
+/** Returns the start of the body on one line. */
+export const bodyOf = (context: StepContext, response: Response): string =>
+  fitted(context.mask().excerpt(response.bodyText()).replace(/\s+/g, ' ').trim(), maxBodyLength);
+
+/** Notes the address and the values of the splits. The returned function masks them, also after the step has ended. */
+export function deferTexts(ended: EndedRequest, hasUrl: boolean): () => Pick<RequestExample, 'url' | 'splits'> {
+  const { context, response, address } = ended;
+  const { measured, splitter, splitValues } = context;
+  const { origin, path = '' } = ended.firstRequest;
+  const mask = context.deferMask();
+  // The response is reused for the next request.
+  const headers = new Map(splitter?.neededHeaders.map((name) => [name, response?.headers(name)]));
+  return () => {
+    const outcome = { response: { headers: (name: string) => headers.get(name) ?? [] }, address };
+    const labels = Object.entries(splitter?.labelsOf({ measured, splitValues, mask }, outcome) ?? {});
+    return {
+      ...(hasUrl && origin && { url: fitted(mask().excerpt(mask().sent(origin.id + path))) }),
+      ...(labels.length > 0 && { splits: labels.map(([name, value]) => ({ name, value })) }),
+    };
+  };
+}

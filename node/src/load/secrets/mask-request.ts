@@ -1,0 +1,21 @@
+import type { RequestSpec } from '../plan/steps.ts';
+import { maskExpressionsIn } from './mask-expression.ts';
+import { PlanValueMask } from './plan-value-mask.ts';
+import type { TrafficMask } from './traffic-mask.ts';
+
+/**
+ * Returns the method, the path and the query of a request as a shared plan spells them, such as
+ * `GET /search?q=${term}&key=***`. `known` hides the credentials that the plan has in other places.
+ */
+export function maskRequest({ method, path, queryParams }: RequestSpec, known: TrafficMask): string {
+  const mask = new PlanValueMask();
+  const query = queryParams.map(
+    ({ name, value }) => `${mask.prose(name)}=${mask.value(name, maskExpressionsIn(value))}`,
+  );
+  const rest = query.length === 0 ? '' : `${path.includes('?') ? '&' : '?'}${query.join('&')}`;
+  // Pieces at odd indexes are variables, which stay readable.
+  return `${mask.prose(maskExpressionsIn(method))} ${mask.url(maskExpressionsIn(path))}${rest}`
+    .split(/(\$\{[\w.-]+\})/)
+    .map((piece, at) => (at % 2 === 1 ? piece : known.withoutKnown(piece)))
+    .join('');
+}
