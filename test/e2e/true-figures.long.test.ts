@@ -111,5 +111,8 @@ it('so does the report of three nodes, which has the bodies that the plan asks f
   expect(report.scenarios[0]!.steps[0]!.examples!.find(({ status }) => status === 503)).toMatchObject({
     node: expect.toBeOneOf(['a', 'b', 'c']) as string,
     body: `${said}; token=***`,
+    request: expect.stringMatching(/^POST \//) as string,
+    url: expect.stringContaining(url) as string,
+    sentAt: expect.stringMatching(/Z$/) as string,
   });
 });
