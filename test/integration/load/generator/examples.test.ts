@@ -19,21 +19,21 @@ afterEach(closeAll);
 interface Target {
   readonly url: string;
   /** Resolves when a request arrives that gets no answer. */
-  readonly played: Promise<void>;
+  readonly played: Promise<null>;
 }
 
 /** Answers this many requests. `at` counts them from 0. */
 async function serve(count: number, respond: (response: ServerResponse, at: number) => void): Promise<Target> {
-  const { promise: played, resolve } = Promise.withResolvers<void>();
+  const { promise: played, resolve } = Promise.withResolvers<null>();
   let at = 0;
-  const server = createServer((_, response) => (at < count ? respond(response, at++) : resolve()));
+  const server = createServer((_, response) => (at < count ? respond(response, at++) : resolve(null)));
   return { url: `http://127.0.0.1:${await listen(server)}`, played };
 }
 
 /** Runs a plan as `tutti run` does, so that its generator always collects bodies. */
-async function run(plan: Plan, played: Promise<void>): Promise<Record<'saved' | 'terminal', RunReport>> {
+async function run(plan: Plan, played: Promise<null>): Promise<Record<'saved' | 'terminal', RunReport>> {
   const result = new StandaloneResult(plan, { id: 'run', planHash: '' });
-  const { promise: finished, resolve: finish } = Promise.withResolvers<void>();
+  const { promise: finished, resolve: finish } = Promise.withResolvers<null>();
   const { engine } = createEngine({
     plan: { ...plan, showBodies: true },
     modules: await loadProtocols(plan),
@@ -42,7 +42,7 @@ async function run(plan: Plan, played: Promise<void>): Promise<Record<'saved' | 
     started: () => undefined,
     emit(interval) {
       result.add(JSON.parse(JSON.stringify(intervalToJson(interval))) as ReturnType<typeof intervalToJson>);
-      if (interval.final) finish();
+      if (interval.final) finish(null);
     },
   });
   const startMs = monotonicMs();

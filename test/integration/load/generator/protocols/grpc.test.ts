@@ -229,7 +229,7 @@ it('a failed call has an example with its message, and a silent stream fails at 
   await searched;
   const [get, search] = (await engine.end(5_000)).steps;
   expect(get!.examples).toMatchObject([{ status: 5, body: '{"code":"NOT_FOUND","message":"no café 100%"}' }]);
-  expect(get!.examples![0]).toMatchObject({
+  expect(get!.examples[0]).toMatchObject({
     request: 'POST /shop.Catalog/Get',
     url: `${url}/shop.Catalog/Get`,
   });
