@@ -10,6 +10,9 @@ export const maxAssertions = 3;
 
 export type Examples = readonly RequestExample[];
 
+export type ExampleRows = NonNullable<RequestExample['rows']>;
+export type ExampleFindings = NonNullable<RequestExample['assertions']>;
+
 export const noExamples: Examples = [];
 
 /** Ties are broken by the JSON text, so that the order of merging does not affect which examples remain. */

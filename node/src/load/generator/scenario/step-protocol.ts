@@ -1,7 +1,7 @@
 import type { NameValue, Step } from '../../plan/plan.ts';
 import type { Segment } from '../../measure/during-load.ts';
 import type { ErrorCategory, StepMeasurements } from '../../measure/measurements.ts';
-import type { RequestExample } from '../../result/schema/report.ts';
+import type { ExampleFindings, ExampleRows } from '../../measure/examples.ts';
 import type { TrafficMask } from '../../secrets/traffic-mask.ts';
 import type { Response } from '../response.ts';
 import type { Extractor } from './response/extractor.ts';
@@ -108,10 +108,10 @@ export interface StepContext {
   /** Returns the method and the path of the step as a shared plan spells them, or null if it has none. It is slow. */
   spelledRequest(): string | null;
   /** Returns the rows of test data that the iteration holds. */
-  rows(): NonNullable<RequestExample['rows']>;
+  rows(): ExampleRows;
   /** After `judge`: the number of the first assertion that the response has failed, and what the assertions have found. */
   readonly firstFailedAssertion: number | undefined;
-  findings(): NonNullable<RequestExample['assertions']>;
+  findings(): ExampleFindings;
   /** Hears the reason with which `end` fails this attempt, if there is one. It is not masked yet. */
   onReason: ((reason: string) => void) | null;
   /** Returns a function that writes this attempt's sample. A protocol calls it when it counts the request, after the step. */

@@ -3,23 +3,15 @@ import type { ErrorCategory } from '../../../measure/measurements.ts';
 import { noStatus } from '../../../measure/statuses.ts';
 import type { RequestExample } from '../../../result/schema/report.ts';
 import type { HttpRequest } from '../../http/request.ts';
-import type { Response } from '../../response.ts';
-import type { StepContext } from '../../scenario/step-protocol.ts';
 import type { ExampleSource } from './example-source.ts';
-import { bodyOf, deferTexts, fitted } from './example-texts.ts';
+import { bodyOf, deferTexts, fitted, type Traffic } from './example-texts.ts';
 import { traceIdOf } from './traceparent.ts';
 
 /** A request that has ended, or was cancelled at the end of the run. */
-export interface EndedRequest {
-  readonly context: StepContext;
+export interface EndedRequest extends Traffic {
   /** As it was last sent. */
   readonly request: Pick<HttpRequest, 'headers'>;
-  /** As it was sent before any redirect. A call of code has no address. */
-  readonly firstRequest: Partial<HttpRequest>;
   readonly sentAtMs: number;
-  readonly response: Response | null;
-  /** The server's address, if its host has several. */
-  readonly address: string | null;
   /** May be `noStatus`. A gRPC call has a status even without a response. */
   readonly status: number;
   readonly failure: ErrorCategory | null;

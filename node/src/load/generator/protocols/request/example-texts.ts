@@ -1,10 +1,19 @@
 import { maxBodyLength, maxTextLength } from '../../../measure/examples.ts';
 import type { RequestExample } from '../../../result/schema/report.ts';
+import type { HttpRequest } from '../../http/request.ts';
 import type { Response } from '../../response.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
-import type { EndedRequest } from './example-picker.ts';
 
 // The texts of an example that come from the traffic, and so have to be masked.
+
+export interface Traffic {
+  readonly context: StepContext;
+  /** As it was sent before any redirect. A call of code has no address. */
+  readonly firstRequest: Partial<HttpRequest>;
+  readonly response: Response | null;
+  /** The server's address, if its host has several. */
+  readonly address: string | null;
+}
 
 export const fitted = (text: string, maxLength = maxTextLength): string =>
   (text.length > maxLength ? `${text.slice(0, maxLength - 1)}…` : text).toWellFormed();
@@ -14,7 +23,7 @@ export const bodyOf = (context: StepContext, response: Response): string =>
   fitted(context.mask().excerpt(response.bodyText()).replace(/\s+/g, ' ').trim(), maxBodyLength);
 
 /** Notes the address and the values of the splits. The returned function masks them, also after the step has ended. */
-export function deferTexts(ended: EndedRequest, hasUrl: boolean): () => Pick<RequestExample, 'url' | 'splits'> {
+export function deferTexts(ended: Traffic, hasUrl: boolean): () => Pick<RequestExample, 'url' | 'splits'> {
   const { context, response, address } = ended;
   const { measured, splitter, splitValues } = context;
   const { origin, path = '' } = ended.firstRequest;

@@ -1,4 +1,5 @@
 import { whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
+import type { ExampleFindings } from '../../../measure/examples.ts';
 import { addByKey } from '../../../measure/field-types.ts';
 import type { ErrorCategory } from '../../../measure/measurements.ts';
 import { formatCount } from '../../../../lib/text/format-number.ts';
@@ -58,7 +59,7 @@ export class ResponseJudge {
     return this.#failed === null ? undefined : this.#failed.positions[0]! + 1;
   }
 
-  findings(): ReturnType<StepContext['findings']> {
+  findings(): ExampleFindings {
     return this.#failed === null ? [] : this.#step.checker.findings(this.#failed, this.#context.mask());
   }
 

@@ -1,5 +1,6 @@
 import { whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
 import { type Segment, tally } from '../../../measure/during-load.ts';
+import type { ExampleFindings, ExampleRows } from '../../../measure/examples.ts';
 import { countExtra } from '../../../measure/extras.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
 import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
@@ -106,7 +107,7 @@ export abstract class StepRunner implements StepContext {
     return this.iteration.scenario.spelledRequest(this.step!.row);
   }
 
-  rows(): ReturnType<StepContext['rows']> {
+  rows(): ExampleRows {
     return rowsIn(this.iteration.scenario.data, this.variables);
   }
 
@@ -114,7 +115,7 @@ export abstract class StepRunner implements StepContext {
     return this.#judge.firstFailedAssertion;
   }
 
-  findings(): ReturnType<StepContext['findings']> {
+  findings(): ExampleFindings {
     return this.#judge.findings();
   }
 

@@ -1,8 +1,7 @@
 import { whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
 import type { Step } from '../../../plan/plan.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
-import { maxAssertions } from '../../../measure/examples.ts';
-import type { RequestExample } from '../../../result/schema/report.ts';
+import { type ExampleFindings, maxAssertions } from '../../../measure/examples.ts';
 import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
 import { compileAssertion, type CompiledAssertion, compileStatusTest, type StatusTest } from './assertion.ts';
 import type { ResponseView } from './response-view.ts';
@@ -103,10 +102,7 @@ export class ResponseChecker {
    * Says what the first assertions have found in this very response, for its example. It reads a costly response only
    * once for each assertion. Never throws.
    */
-  findings(
-    { view, positions, isCostly }: FailedResponse,
-    mask: TrafficMask,
-  ): NonNullable<RequestExample['assertions']> {
+  findings({ view, positions, isCostly }: FailedResponse, mask: TrafficMask): ExampleFindings {
     if (isCostly && this.#explained.has(positions[0]!)) return [];
     if (isCostly) this.#explained.add(positions[0]!);
     return positions.slice(0, maxAssertions).map((at) => {

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { type Cell, type IndexedTable, indexTable, readList, TableRows } from '../../../plan/rows.ts';
 import type { DataSet, DataTable, LargeFile, Plan } from '../../../plan/plan.ts';
-import type { RequestExample } from '../../../result/schema/report.ts';
+import type { ExampleRows } from '../../../measure/examples.ts';
 import type { Variables, VariableSources } from './variables.ts';
 import { invariant } from '../../../../lib/invariant.ts';
 
@@ -59,7 +59,7 @@ export function compileData(
 }
 
 /** Returns the rows that the variables hold, counted from 1. */
-export const rowsIn = ({ file, sets }: ScenarioData, variables: Variables): NonNullable<RequestExample['rows']> =>
+export const rowsIn = ({ file, sets }: ScenarioData, variables: Variables): ExampleRows =>
   [...(file === null ? [] : [file]), ...sets].flatMap(({ name, variables: [first = ''] }) => {
     const row = variables.own(first)?.row;
     return row === undefined ? [] : { name, row: row + 1 };
