@@ -1,17 +1,16 @@
 import { measurementCodes } from '../../../node/src/load/judge/measurement-codes.ts';
 import { courseCodes } from '../../../node/src/load/judge/course/codes.ts';
 import { responseCodes } from '../../../node/src/load/judge/responses/sentences.ts';
+import { splitCodes } from '../../../node/src/load/judge/split-findings.ts';
 import { table } from './table.ts';
 
 const quoted = (...names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
 /** Returns the page of findings, made from the tables of their codes. */
 export function findingsPage(): string {
-  const ofTarget = Object.entries({ ...courseCodes, ...responseCodes }).map(([code, { meaning, figures }]) => [
-    quoted(code),
-    meaning,
-    quoted(...figures),
-  ]);
+  const ofTarget = Object.entries({ ...courseCodes, ...responseCodes, ...splitCodes }).map(
+    ([code, { meaning, figures }]) => [quoted(code), meaning, quoted(...figures)],
+  );
   const ofMeasurement = Object.entries(measurementCodes).map(([code, { effect, meaning, figures }]) => [
     quoted(code),
     effect,
@@ -32,7 +31,7 @@ jq '.findings[] | select(.code == "target_overloaded") | .figures.servedPerSecon
 |---|---|
 | \`source\` | [\`target\`](#the-target), [\`measurement\`](#the-measurement) or [\`warning\`](warnings.md#codes) |
 | \`code\` | the kind of finding; later releases may add codes |
-| \`subject\` | \`run\`, or a part such as \`node:a\`, \`region:eu\`, \`load:Browse\`, \`step:Browse/Log in\` or \`code:sign\` |
+| \`subject\` | \`run\`, or a part such as \`node:a\`, \`region:eu\`, \`load:Browse\`, \`step:Browse/Log in\`, \`split:instance/b\` or \`code:sign\` |
 | \`effect\` | \`missing\` makes the verdict \`degraded\`, \`limited\` makes it \`generator-limited\`, and \`note\` leaves it as it is |
 | \`text\` | the sentence that reports show |
 | \`figures\` | numbers by name; a name ends with its unit, and a share is a fraction of 1; a figure that does not apply is omitted |

@@ -337,7 +337,7 @@ function sampleMeasurements(plan: Plan, seed: number): EncodedMeasurements {
         scenario.durationUs.record(serviceUs * scenario.steps.length);
         const value = `shop-7d9f8b6c5d-x2v${Math.floor(random() * splitLimits.values)}`;
         splitter?.record(
-          { measured: step, mask: () => new TrafficMask(), splitValues: null },
+          { measured: step, mask: () => new TrafficMask(), splitValues: null, user: 0 },
           {
             response: { headers: (name) => (plan.splits!.some(({ header }) => header === name) ? [value] : []) },
             address: null,

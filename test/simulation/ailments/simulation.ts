@@ -1,6 +1,8 @@
 import { getOrAdd } from '../../../node/src/lib/collections.ts';
 import { sum, sumBy } from '../../../node/src/lib/sum.ts';
 import type { ReportInput } from '../../../node/src/load/aggregate/report-input.ts';
+import { Splitter } from '../../../node/src/load/generator/scenario/metrics/splitter.ts';
+import type { StepContext } from '../../../node/src/load/generator/scenario/step-protocol.ts';
 import { createTimes } from '../../../node/src/load/measure/answer-times.ts';
 import { tally } from '../../../node/src/load/measure/during-load.ts';
 import type { StepMeasurements } from '../../../node/src/load/measure/measurements.ts';
@@ -24,6 +26,8 @@ export interface Sending extends Pick<
 > {
   /** The share of the users that are active at a run time. */
   readonly shareAt: (ms: number) => number;
+  /** Present if each user keeps to one scenario. */
+  readonly scenarioOf?: (user: number) => number;
 }
 
 /** Takes a request, and responds at most once. A null status means that the client's timeout has passed. */
@@ -34,8 +38,16 @@ export type Serve = (
     readonly region: string;
     readonly user: number | null;
   },
-  respond: (status: number | null, page?: Page) => void,
+  respond: (status: number | null, page?: Page, marks?: Marks) => void,
 ) => void;
+
+/** What the splits see of a request. */
+export interface Marks {
+  readonly headers: Readonly<Record<string, string>>;
+  readonly address?: string;
+  /** One for each split by a value of the plan. */
+  readonly values?: readonly string[];
+}
 
 /** What a response with status 200 was. The address is where redirects have led, if they did. */
 export interface Page {
@@ -49,6 +61,8 @@ export interface Page {
   readonly method?: string;
   readonly status?: number;
 }
+
+const noSecrets = { excerpt: (text: string) => text } as ReturnType<StepContext['mask']>;
 
 /** Returns the plan with these keys, and throws if it is invalid. */
 export function parsed(keys: object): Plan {
@@ -74,6 +88,7 @@ export class Simulation {
   readonly #recording: Recording;
   readonly #dealer: ScenarioDealer | null;
   readonly #urls = new Map<StepMeasurements, Page['url'][]>();
+  readonly #splitters = new Map<SimulatedNode, Splitter>();
   readonly #planned = [0, 0];
   /** How many iterations each scenario of the shared load has left in this round. */
   #cards: number[] = [];
@@ -188,7 +203,7 @@ export class Simulation {
   }
 
   #iterate(node: SimulatedNode, load: number, user: number | null, done: () => void): void {
-    const picked = this.#pickScenario(load);
+    const picked = (user === null ? null : this.#run.scenarioOf?.(user)) ?? this.#pickScenario(load);
     const [scenario, startMs] = [node.recorder.measurements.scenarios[picked]!, this.#nowMs];
     node.recorder.loads[load]!.fired();
     tally(scenario, 0, 'begun');
@@ -228,7 +243,7 @@ export class Simulation {
     const segment = plannedMs < this.#loadEndMs ? 0 : null;
     const afterDelay = (isReading: boolean, action: () => void): void =>
       this.#at(this.#nowMs + this.#delayMs(isReading) * this.#random.between(0.5, 1.5), action);
-    const record = (sentMs: number, status: number | null, page?: Page): void => {
+    const record = (sentMs: number, status: number | null, page?: Page, marks?: Marks): void => {
       const [responseUs, serviceUs] = [(this.#nowMs - plannedMs) * 1_000, (this.#nowMs - sentMs) * 1_000];
       if (status === null) (step.unanswered ??= createTimes()).responseUs.record(responseUs);
       else recordAnswer(step, status, status !== 200, responseUs, serviceUs);
@@ -244,6 +259,21 @@ export class Simulation {
           page.method,
           page.path === undefined ? 0 : routeOf(page.path),
         );
+      if (marks)
+        getOrAdd(this.#splitters, node, () => new Splitter(this.#plan)).record(
+          { measured: step, mask: () => noSecrets, splitValues: marks.values ?? null, user: sent.user ?? plannedMs },
+          {
+            response:
+              status === null ? null : { headers: (name) => (name in marks.headers ? [marks.headers[name]!] : []) },
+            address: marks.address ?? null,
+            isRequest: true,
+            hasFailed: status !== 200,
+            timedAs: status === null ? 'unanswered' : 'answered',
+            responseMs: responseUs / 1_000,
+            serviceMs: serviceUs / 1_000,
+            nowMs: this.#nowMs,
+          },
+        );
       if (status === 200) tally(step, segment, 'succeeded');
       else countFailure(step, segment, status);
       tally(step, segment, 'ended');
@@ -258,7 +288,7 @@ export class Simulation {
       step.waiting++;
       node.open.add(request);
       tally(step, segment, 'begun');
-      this.#serve(sent, (status, page) => afterDelay(true, () => record(sentMs, status, page)));
+      this.#serve(sent, (status, page, marks) => afterDelay(true, () => record(sentMs, status, page, marks)));
     });
   }
 }

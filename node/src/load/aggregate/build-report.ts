@@ -99,7 +99,9 @@ export function buildReport(input: ReportInput): RunReport {
     summary.whole,
     input,
   );
-  const whole = withWarnings(withGauges(withCourse(withResponses(measured, responses, input.settled), course)), input);
+  const told = withGauges(withCourse(withResponses(measured, responses, input.settled), course));
+  // A value that stands out has no time of its own, so it is never the gravest episode.
+  const whole = withWarnings(withFindings(told, 'target', summary.splitFindings), input);
   return judgesBaseline && input.plan.baseline ? withComparison(whole, input.plan.baseline) : whole;
 }
 

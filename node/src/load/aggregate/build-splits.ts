@@ -1,40 +1,62 @@
 import { sumBy } from '../../lib/sum.ts';
+import { isOfCache, type JudgedSplit, type SplitCell, splitFindings, standoutsOf } from '../judge/index.ts';
 import { binsOf } from '../measure/histogram/log-histogram.ts';
-import { lowerBounds, percentiles } from '../measure/histogram/percentiles.ts';
 import type { Measurements } from '../measure/measurements.ts';
-import { rowWithoutValue, valueNames } from '../measure/split-values.ts';
-import { addRows, otherValues, type SplitRow, type SplitRows } from '../measure/split-rows.ts';
+import { responseOf, rowWithoutValue, valueNames } from '../measure/split-values.ts';
+import { addRows, otherValues, type SplitRows } from '../measure/split-rows.ts';
 import { isMeasured } from '../plan/metrics.ts';
 import { isDefaultSplit, kindOfSplit, type Split, splitsOf } from '../plan/splits.ts';
 import { isResources } from '../plan/step-classes.ts';
-import type { SplitReport, SplitRowReport } from '../result/schema/report.ts';
+import type { Finding, SplitReport, SplitRowReport } from '../result/schema/report.ts';
 import type { ReportInput } from './report-input.ts';
 
 /** Stands for the row without a value among the ids. */
 const noValue = -1;
 
-/** Returns the splits of a result. Each piece of the work yields how many rows it has dealt with. */
+/** Returns the splits of a result, and their findings. Each piece of the work yields how many rows it has dealt with. */
 export function* splitReports(
-  plan: ReportInput['plan'],
+  input: Pick<ReportInput, 'plan' | 'regions'>,
   whole: Measurements,
   showsPrivate: boolean,
-): Generator<number, readonly SplitReport[]> {
-  const reports: SplitReport[] = [];
-  for (const split of splitsOf(plan)) {
-    const report = yield* reportOf(split, plan, whole, showsPrivate);
-    if (report !== null) reports.push(report);
+): Generator<number, { readonly splits: readonly SplitReport[]; readonly findings: readonly Finding[] }> {
+  const judged: JudgedSplit[] = [];
+  for (const split of splitsOf(input.plan)) {
+    const names = valueNames(split.name, whole, showsPrivate);
+    const report = yield* reportOf(split, input.plan, whole, names);
+    if (report === null) continue;
+    const found = isOfCache(report) ? [] : yield* standoutsOf([...names.keys()], cellsOf(split.name, input));
+    const standouts = found.map((each) => ({ ...each, value: names.get(each.id)! }));
+    const rows = report.rows.map((row) => {
+      const standsOut = standouts.find(({ value }) => value === row.value)?.how;
+      return { ...row, ...(standsOut && { standsOut }) };
+    });
+    judged.push({ report: { ...report, rows }, standouts });
   }
-  return reports;
+  return { splits: judged.map(({ report }) => report), findings: splitFindings(judged, input.plan) };
+}
+
+/** Returns the rows by step and region, for the steps that make up the rows of the whole split. */
+function cellsOf(name: string, { plan, regions }: Pick<ReportInput, 'plan' | 'regions'>): readonly SplitCell[] {
+  const [ofMeasured, ofOthers]: [SplitCell[], SplitCell[]] = [[], []];
+  for (const [at, scenario] of plan.scenarios.entries()) {
+    for (const [position, planned] of scenario.steps.entries()) {
+      const step = { scenario: scenario.name, name: planned.name };
+      for (const { region, measurements } of regions) {
+        const rows = measurements.scenarios[at]!.steps[position]!.splits?.get(name);
+        if (rows) (isMeasured(scenario) && !isResources(planned) ? ofMeasured : ofOthers).push({ step, region, rows });
+      }
+    }
+  }
+  return ofMeasured.length > 0 ? ofMeasured : ofOthers;
 }
 
 function* reportOf(
   split: Split,
   plan: ReportInput['plan'],
   whole: Measurements,
-  showsPrivate: boolean,
+  names: ReadonlyMap<number, string>,
 ): Generator<number, SplitReport | null> {
   const { name, header } = split;
-  const names = valueNames(name, whole, showsPrivate);
   const isDefault = isDefaultSplit(name);
   if (isDefault && names.size < 2) return null;
   const [ofMeasured, ofOthers]: [SplitRows, SplitRows] = [new Map(), new Map()];
@@ -70,9 +92,4 @@ function rowsOf(rows: SplitRows, names: ReadonlyMap<number, string>, hasBins: bo
     const times = hasBins && { times: binsOf(row.timesUs.toLogHistogram()) };
     return { ...title, requests: row.requests, failed: row.failed, response: responseOf(row), ...times };
   });
-}
-
-export function responseOf({ timesUs, brokenUs }: SplitRow): SplitRowReport['response'] {
-  const { p999: _, ...figures } = percentiles(timesUs.toHistogram(), undefined, brokenUs?.toHistogram());
-  return { ...figures, ...lowerBounds(['min', 'p50', 'p90', 'p95', 'p99', 'max'], timesUs.count, timesUs.unanswered) };
 }

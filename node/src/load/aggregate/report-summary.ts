@@ -5,7 +5,7 @@ import type { Measurements, StepMeasurements } from '../measure/measurements.ts'
 import { addMeasurements, createMeasurements, createScenario, sumOfSteps } from '../measure/merge.ts';
 import { isMeasured } from '../plan/metrics.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
-import type { RegionReport, RunReport, ScenarioReport } from '../result/schema/report.ts';
+import type { Finding, RegionReport, RunReport, ScenarioReport } from '../result/schema/report.ts';
 import { splitReports } from './build-splits.ts';
 import { regionTotals, scenarioOf, type StepSum, subtotalsOf, withExamples } from './build-steps.ts';
 import type { ReportInput } from './report-input.ts';
@@ -22,6 +22,7 @@ interface Summary extends Pick<RunReport, 'scenarios' | 'regions' | 'code' | 'sp
   /** The p25 response time of each step. */
   readonly usualMs: readonly number[];
   readonly samples: ReturnType<typeof samplesOf>;
+  readonly splitFindings: readonly Finding[];
 }
 
 /** Work that can be paused. Each piece yields how many steps it has dealt with. */
@@ -89,7 +90,7 @@ function* summarize({ plan, regions, run, loads = [] }: ReportInput): Work<Summa
     scenarios.push(hasSubtotals ? { ...scenario, totals: subtotalsOf(sumOf([at])) } : scenario);
     yield scenario.steps.length;
   }
-  const splits = yield* splitReports(plan, whole, hasBodies);
+  const { splits, findings: splitFindings } = yield* splitReports({ plan, regions }, whole, hasBodies);
   const samples = samplesOf(plan, regions, whole, hasBodies);
   const usualMs = whole.scenarios.flatMap(({ steps }) =>
     steps.map(({ responseUs }) => (responseUs.count === 0 ? 0 : responseUs.quantile(0.25) / 1_000)),
@@ -102,6 +103,7 @@ function* summarize({ plan, regions, run, loads = [] }: ReportInput): Work<Summa
     stepsOfLoads,
     usualMs,
     samples,
+    splitFindings,
     scenarios,
     regions: byRegion,
     ...(splits.length > 0 && { splits }),

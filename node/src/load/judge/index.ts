@@ -9,5 +9,7 @@ export { doubtAbout } from './compare/obstacles.ts';
 export { headlineOf } from './findings/headline.ts';
 export { readerCostsOf } from './reading-limit.ts';
 export { slowdownsOf } from './slowdowns.ts';
+export { isOfCache, type JudgedSplit, splitFindings } from './split-findings.ts';
+export { type SplitCell, standoutsOf } from './standouts.ts';
 export type { JudgedLoad, RunState, VerdictInput } from './verdict-input.ts';
 export { judgeMeasurement } from './verdict.ts';

@@ -5,7 +5,16 @@ import { SparseHistogram } from './histogram/sparse-histogram.ts';
  * both are of the same step, region and time. `timed` counts the pairs in which neither failed with an answer.
  */
 export const pairCounts = ['pairs', 'failedAlone', 'succeededAlone', 'timed', 'slower', 'quicker'] as const;
-export const rowCounts = ['requests', 'failed', ...pairCounts] as const;
+/**
+ * `hits` counts the requests that a cache has answered, which are in no pair. The other two count the `slower` and
+ * `failedAlone` pairs that repeat the previous such pair's user, against another user.
+ */
+export const rowCounts = ['requests', 'failed', ...pairCounts, 'slowerAgain', 'failedAgain', 'hits'] as const;
+
+/** A request is slower than another if it takes this many times as long, and this much longer. */
+const slower = { factor: 1.5, ms: 5 };
+export const isSlower = (ms: number, otherMs: number): boolean =>
+  ms >= otherMs * slower.factor && ms >= otherMs + slower.ms;
 
 /** The requests of one step with one value. */
 export interface SplitRow extends Record<(typeof rowCounts)[number], number> {
@@ -31,6 +40,9 @@ export const createRow = (label: string): SplitRow => ({
   timed: 0,
   slower: 0,
   quicker: 0,
+  slowerAgain: 0,
+  failedAgain: 0,
+  hits: 0,
   timesUs: new SparseHistogram(),
   brokenUs: null,
 });

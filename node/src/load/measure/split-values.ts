@@ -1,5 +1,7 @@
 import { isDefaultSplit } from '../plan/splits.ts';
 import { coarsen, type LogHistogram, withCounts } from './histogram/log-histogram.ts';
+import { lowerBounds, percentiles } from './histogram/percentiles.ts';
+import type { SplitRowReport } from '../result/schema/report.ts';
 import { SparseHistogram } from './histogram/sparse-histogram.ts';
 import type { Measurements, StepMeasurements } from './measurements.ts';
 import { addRow, createRow, otherValues, saferLabel, type SplitRow } from './split-rows.ts';
@@ -63,4 +65,9 @@ function restOf(whole: LogHistogram, part: SparseHistogram): SparseHistogram {
   const { first, counts } = part.toLogHistogram();
   const rest = withCounts(whole, (count, bucket) => Math.max(0, count - (counts[bucket - first] ?? 0)));
   return SparseHistogram.of(part.count === 0 ? whole : { ...rest, sum: Math.max(0, whole.sum - part.sum) });
+}
+
+export function responseOf({ timesUs, brokenUs }: SplitRow): SplitRowReport['response'] {
+  const { p999: _, ...figures } = percentiles(timesUs.toHistogram(), undefined, brokenUs?.toHistogram());
+  return { ...figures, ...lowerBounds(['min', 'p50', 'p90', 'p95', 'p99', 'max'], timesUs.count, timesUs.unanswered) };
 }

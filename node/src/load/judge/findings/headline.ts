@@ -1,6 +1,6 @@
 import { exitCodes } from '../../../lib/exit-codes.ts';
 import { clockTime, formatCounted } from '../../../lib/text/format-number.ts';
-import type { RunReport } from '../../result/schema/report.ts';
+import type { Finding, RunReport } from '../../result/schema/report.ts';
 import { findingsOf } from '../../result/findings.ts';
 import { isLimitedByTarget } from '../blame.ts';
 import { isMuchSlower, placeAmong } from '../course/order.ts';
@@ -66,12 +66,16 @@ export function notedHeadlineOf(report: RunReport): Headline<Note> {
 }
 
 /** Says what the target did and when, the gravest first. Every medium shows these sentences right under the headline. */
-export const courseTexts = (report: RunReport): readonly string[] =>
-  findingsOf(report, 'target').map(({ text }) => text);
+export const courseTexts = (report: RunReport): readonly string[] => mainFindings(report).map(({ text }) => text);
+
+/** A cache is expected to have misses. */
+export const isDetail = ({ code }: Finding): boolean => code === 'split_cache_share';
+const mainFindings = (report: RunReport): readonly Finding[] =>
+  findingsOf(report, 'target').filter((each) => !isDetail(each));
 
 /** Puts the findings about the target first. Stalls and outages move up among them, unless they matter least. */
 function withFindings(notes: readonly Note[], report: RunReport): readonly Note[] {
-  const findings = findingsOf(report, 'target');
+  const findings = mainFindings(report);
   const placeOf = ({ code, subject }: Note): number => {
     if (code === 'stalls') return placeAmong(findings, report.stalls);
     return code === 'outage' ? placeAmong(findings, outagesOf(subject, report)) : findings.length;

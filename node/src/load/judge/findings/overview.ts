@@ -1,10 +1,11 @@
+import { findingsOf } from '../../result/findings.ts';
 import { overlap } from '../../result/rates.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { flawsOf, hasCode, hasOwnDelays, isLimitedByTarget, isOverloaded } from '../blame.ts';
 import { isTotalFailure } from '../../figures/total-failure.ts';
 import { mainCause } from '../../figures/causes.ts';
 import { failedRequests } from './failed-requests.ts';
-import { failureNotes, type Headline, notedHeadlineOf } from './headline.ts';
+import { failureNotes, type Headline, isDetail, notedHeadlineOf } from './headline.ts';
 import { isSameFact, type Note, textsOf } from './note.ts';
 import { slowdownId } from './slowdown-text.ts';
 import { endsInStall } from './stalls.ts';
@@ -62,7 +63,14 @@ export function overviewOf(report: RunReport): Overview {
       verdict: `(${title.toLowerCase()}): ${meaning}`,
       reasons: reasons.filter((_, at) => isMain(at)),
     },
-    details: [...textsOf(folded), ...reasons.filter((_, at) => !isMain(at)), ...(report.verdict.notes ?? [])],
+    details: [
+      ...textsOf(folded),
+      ...reasons.filter((_, at) => !isMain(at)),
+      ...(report.verdict.notes ?? []),
+      ...findingsOf(report, 'target')
+        .filter(isDetail)
+        .map(({ text }) => text),
+    ],
   };
 }
 

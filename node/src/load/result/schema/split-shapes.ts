@@ -23,7 +23,7 @@ const row = object({
   response: coarsePercentiles,
   /** The same times as a distribution. Only in the rows of a whole split. */
   times: optional(bins),
-  /** Present if a finding names the value. Only in the rows of a whole split. */
+  /** Present if the value did much worse than the others. Only in the rows of a whole split. */
   standsOut: optional(z.enum(['slow', 'failing'])),
 });
 /** The requests that have one value of a split. The rows of a list add up to its step or its steps. */

@@ -2,7 +2,7 @@ import { hashOfText } from '../../../../lib/text/hash.ts';
 import { SparseHistogram } from '../../../measure/histogram/sparse-histogram.ts';
 import type { StepMeasurements } from '../../../measure/measurements.ts';
 import { withoutPrivate } from '../../../measure/split-values.ts';
-import { createRow, otherValues, type SplitRow } from '../../../measure/split-rows.ts';
+import { createRow, isSlower, otherValues, type SplitRow } from '../../../measure/split-rows.ts';
 import { StepSplits } from '../../../measure/splits.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { isCacheHit, kindOfSplit, type Split, splitLimits, splitsOf, valueLimitOf } from '../../../plan/splits.ts';
@@ -14,8 +14,6 @@ import type { Variables } from '../values/variables.ts';
 
 /** Two requests are of the same time if they end within this. */
 const maxPairGapMs = 5_000;
-/** A request is slower than another if it takes this many times as long, and this much longer. */
-const slower = { factor: 1.5, ms: 5 };
 
 /** How an attempt has ended. */
 export interface SplitOutcome {
@@ -50,6 +48,9 @@ interface Previous {
   /** NaN if the time says nothing, as that of an error. */
   ms: number;
   atMs: number;
+  user: number;
+  /** By the id of a value: the user of its latest pair that was slower, and that failed alone. */
+  readonly blamed: Readonly<Record<'slowerAgain' | 'failedAgain', Map<number, number>>>;
 }
 
 /** The part of a `StepContext` that splits need. */
@@ -58,6 +59,8 @@ interface Context {
   readonly splitValues: readonly (string | null)[] | null;
   mask(): TrafficMask;
 }
+
+type UserContext = Context & { readonly user: number };
 
 /** Records the splits of a plan, for all its steps on one generator. */
 export class Splitter {
@@ -84,7 +87,7 @@ export class Splitter {
     return this.#templates.map((template) => evaluateBetweenSteps(() => variables.peek(template), variables));
   }
 
-  record(context: Context, outcome: SplitOutcome): void {
+  record(context: UserContext, outcome: SplitOutcome): void {
     let isHit = false;
     for (const split of this.#splits) {
       const text = split.textOf(context, outcome);
@@ -141,7 +144,7 @@ class SplitRecorder {
   }
 
   /** Returns whether the value says that a cache has answered. */
-  record(context: Context, text: string, outcome: SplitOutcome, isCompared: boolean): boolean {
+  record(context: UserContext, text: string, outcome: SplitOutcome, isCompared: boolean): boolean {
     const { id, label, isHit } = this.#kept.get(text) ?? this.#learn(context, text);
     const splits = (context.measured.splits ??= new StepSplits()).recorded;
     let rows = splits.get(this.name);
@@ -154,26 +157,37 @@ class SplitRecorder {
     if (timedAs === 'broken') (row.brokenUs ??= new SparseHistogram()).record(responseMs * 1000);
     else if (timedAs !== null) row.timesUs.record(responseMs * 1000);
     if (timedAs === 'unanswered') row.timesUs.unanswered++;
-    if (isCompared && isRequest) this.#compare(context.measured, id, row, outcome);
+    if (isRequest && isCompared) this.#compare(context, id, row, outcome);
+    else if (isRequest) row.hits++;
     return isHit;
   }
 
-  #compare(step: StepMeasurements, id: number, row: SplitRow, outcome: SplitOutcome): void {
+  #compare({ measured: step, user }: UserContext, id: number, row: SplitRow, outcome: SplitOutcome): void {
     const { hasFailed, timedAs, serviceMs, nowMs } = outcome;
     const ms = timedAs === 'unanswered' || (timedAs === 'answered' && !hasFailed) ? serviceMs : NaN;
     let previous = this.#previous.get(step);
-    if (previous === undefined) this.#previous.set(step, (previous = { id, hasFailed, ms, atMs: nowMs }));
+    if (previous === undefined) {
+      const blamed = { slowerAgain: new Map(), failedAgain: new Map() };
+      this.#previous.set(step, (previous = { id, hasFailed, ms, atMs: nowMs, user, blamed }));
+    }
     if (previous.id !== id && nowMs - previous.atMs <= maxPairGapMs) {
       row.pairs++;
       if (hasFailed !== previous.hasFailed) row[hasFailed ? 'failedAlone' : 'succeededAlone']++;
       if (!Number.isNaN(ms + previous.ms)) row.timed++;
-      if (isSlower(ms, previous.ms)) row.slower++;
+      const isWorse = isSlower(ms, previous.ms);
+      if (isWorse) row.slower++;
       else if (isSlower(previous.ms, ms)) row.quicker++;
+      // A value of the plan may well stand for one user.
+      if (this.#position < 0 && user !== previous.user) {
+        if (isWorse) blame(row, 'slowerAgain', previous, id, user);
+        if (hasFailed && !previous.hasFailed) blame(row, 'failedAgain', previous, id, user);
+      }
     }
     previous.id = id;
     previous.hasFailed = hasFailed;
     previous.ms = ms;
     previous.atMs = nowMs;
+    previous.user = user;
   }
 
   #learn(context: Context, text: string): Value {
@@ -200,7 +214,10 @@ class SplitRecorder {
   };
 }
 
-const isSlower = (ms: number, otherMs: number): boolean => ms >= otherMs * slower.factor && ms >= otherMs + slower.ms;
+function blame(row: SplitRow, count: keyof Previous['blamed'], { blamed }: Previous, id: number, user: number): void {
+  if (blamed[count].get(id) === user) row[count]++;
+  else blamed[count].set(id, user);
+}
 
 /** Returns a whole number above 0 with 52 bits, so that a million values hardly ever hit one of those that are kept. */
 function idOf(text: string): number {
