@@ -10,6 +10,8 @@ export interface Response {
   readonly isStatusAssumed?: boolean;
   /** Returns all values of a header in their order. `name` must be in lower case. Each character is one byte. */
   headers(name: string): readonly string[];
+  /** The names and values of an HTTP response's headers in turn, for a reader that looks for many. */
+  readonly fields?: readonly string[];
   /** Returns the text of the body, decompressed and decoded, up to `keptBodyBytes`. */
   bodyText(): string;
   /** Returns the bytes of `bodyText()` if the body is valid UTF-8, or else null. */

@@ -13,7 +13,7 @@ export class KeptResponse implements Response {
   bodyBytes = 0;
   readonly httpVersion: 1 | 2;
   /** The kept headers as a flat list: name, value, name, value. */
-  protected readonly fields: string[] = [];
+  readonly fields: string[] = [];
   protected options: ParseOptions;
   readonly #body = new KeptBody();
   #decoded: DecodedBody | null = null;
@@ -54,7 +54,11 @@ export class KeptResponse implements Response {
     const { fields } = this;
     if (fields.length === 0) return noHeaders;
     let values: string[] | null = null;
-    for (let at = 0; at < fields.length; at += 2) if (fields[at] === name) (values ??= []).push(fields[at + 1]!);
+    for (let at = 0; at < fields.length; at += 2) {
+      if (fields[at] !== name) continue;
+      if (values === null) values = [fields[at + 1]!];
+      else values.push(fields[at + 1]!);
+    }
     return values ?? noHeaders;
   }
 

@@ -44,6 +44,8 @@ export class Address {
  * Internet.
  */
 export class Addresses {
+  /** How many addresses are in the rotation. */
+  readonly inUse: number;
   readonly #families: readonly (readonly Address[])[];
 
   /** `addresses` must not be empty. The preferred ones come first. */
@@ -55,15 +57,11 @@ export class Addresses {
       sorted.filter(({ address }) => isIP(address) === preferred),
       sorted.filter(({ address }) => isIP(address) !== preferred),
     ];
+    this.inUse = this.#families[0]!.length;
   }
 
   get all(): readonly Address[] {
     return this.#families.flat();
-  }
-
-  /** How many addresses are in the rotation. */
-  get inUse(): number {
-    return this.#families[0]!.length;
   }
 
   /** Returns the address for `turn` (exchange.ts), or another address if that one has refused a connection. */

@@ -138,6 +138,23 @@ export function textOf(bytes: Uint8Array, start: number, end: number): string {
   return trimValue(text);
 }
 
+/** Longer values, such as cookies, seldom recur. */
+const maxRecentLength = 64;
+const recentTexts = new Array<string>(256).fill('');
+
+/** Like `textOf`, but reuses the string of a recent value, since most responses name one of a few instances or types. */
+export function recurringTextOf(bytes: Uint8Array, start: number, end: number): string {
+  const from = bytes[start] === space && start < end ? start + 1 : start;
+  if (end - from > maxRecentLength) return textOf(bytes, from, end);
+  let hash = 0;
+  for (let at = from; at < end; at++) hash = (hash * 31 + bytes[at]!) & 0xffffff;
+  const slot = (hash ^ (hash >> 8) ^ (hash >> 16)) & 0xff;
+  const known = recentTexts[slot]!;
+  let same = 0;
+  if (known.length === end - from) while (same < known.length && known.charCodeAt(same) === bytes[from + same]) same++;
+  return same > 0 && same === end - from ? known : (recentTexts[slot] = textOf(bytes, from, end));
+}
+
 /** Appends a folded line to the value of a header. The line on which the header begins may have no value of its own. */
 export const withFoldedLine = (value: string, bytes: Uint8Array, start: number, end: number): string =>
   trimValue(`${value} ${textOf(bytes, start, end)}`);

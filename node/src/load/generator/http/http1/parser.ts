@@ -3,7 +3,7 @@ import { HeaderSelection } from '../header-selection.ts';
 import { bodyHeaders, KeptResponse, refusalHeaders } from '../kept-response.ts';
 import { httpLimits } from '../limits.ts';
 import type { ParseOptions } from '../request.ts';
-import { Framing, textOf, withFoldedLine } from './framing.ts';
+import { Framing, recurringTextOf, textOf, withFoldedLine } from './framing.ts';
 
 /** Enough for the responses of one turn of the event loop. */
 const maxSpareParsers = 256;
@@ -61,7 +61,8 @@ export class ResponseParser extends KeptResponse {
     this.#headBytes = 0;
     this.#partialLength = 0;
     this.framing.reset();
-    if (this.fields.length > 0) this.fields.length = 0;
+    // Setting the length would free the list's memory, which the next response needs again.
+    while (this.fields.length > 0) this.fields.pop();
     this.clearBody();
   }
 
@@ -171,7 +172,7 @@ export class ResponseParser extends KeptResponse {
     if (name === null && this.keepsBody) name = bodyHeaders.selected(line, start, colon);
     if (name === null && this.status >= 300) name = refusalHeaders.selected(line, start, colon);
     this.#isHeaderKept = name !== null;
-    if (name !== null) this.fields.push(name, textOf(line, colon + 1, end));
+    if (name !== null) this.fields.push(name, recurringTextOf(line, colon + 1, end));
     return this.framing.header(line, start, colon, end);
   }
 

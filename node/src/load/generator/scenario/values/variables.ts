@@ -232,6 +232,10 @@ export class Variables implements Scope {
 
   /** Renders a template that no request depends on. Returns null if it fails, or gives no text or null. */
   peek(template: Template): string | null {
+    // Most are a single variable with a text, which needs none of the rest.
+    const only = template.length === 1 && typeof template[0] !== 'string' ? template[0]!.variable : '';
+    const plain = valueIn(this.#values.get(only));
+    if (plain?.isJson === false && !plain.isSecret) return plain.text || null;
     const { listener, problem, expressionProblem, listsAndNulls, secretReads } = this;
     this.listener = this.listsAndNulls = null;
     this.#isPeeking = true;
