@@ -1,3 +1,4 @@
+import { shownSplits } from '../load/figures/split-rows.ts';
 import { csvLine } from '../lib/escape/csv.ts';
 import { sum, sumBy } from '../lib/sum.ts';
 import { groupsOf, measuredSteps, stepsOf } from '../load/figures/steps.ts';
@@ -294,7 +295,7 @@ function rowsOf(report: RunReport): readonly CsvRow[] {
         max,
       })),
     })),
-    ...(report.splits ?? []).flatMap(({ name, rows, steps }) => [
+    ...shownSplits(report).flatMap(({ name, rows, steps }) => [
       ...rows.map((row) => ({ scope: 'split' as const, ...splitCells(name, row) })),
       ...steps.flatMap(({ scenario, step, rows: own }) =>
         own.map((row) => ({ scope: 'split_step' as const, scenario, name: step, ...splitCells(name, row) })),

@@ -6,7 +6,6 @@ import { responseOf, rowWithoutValue, valueNames } from '../measure/split-values
 import { addRows, otherValues, type SplitRows } from '../measure/split-rows.ts';
 import { isMeasured } from '../plan/metrics.ts';
 import { isDefaultSplit, kindOfSplit, type Split, splitsOf } from '../plan/splits.ts';
-import { isResources } from '../plan/step-classes.ts';
 import type { Finding, SplitReport, SplitRowReport } from '../result/schema/report.ts';
 import type { ReportInput } from './report-input.ts';
 
@@ -24,7 +23,8 @@ export function* splitReports(
     const names = valueNames(split.name, whole, showsPrivate);
     const report = yield* reportOf(split, input.plan, whole, names);
     if (report === null) continue;
-    const found = isOfCache(report) ? [] : yield* standoutsOf([...names.keys()], cellsOf(split.name, input));
+    const found =
+      isOfCache(report) || names.size < 2 ? [] : yield* standoutsOf([...names.keys()], cellsOf(split.name, input));
     const standouts = found.map((each) => ({ ...each, value: names.get(each.id)! }));
     const rows = report.rows.map((row) => {
       const standsOut = standouts.find(({ value }) => value === row.value)?.how;
@@ -43,7 +43,7 @@ function cellsOf(name: string, { plan, regions }: Pick<ReportInput, 'plan' | 're
       const step = { scenario: scenario.name, name: planned.name };
       for (const { region, measurements } of regions) {
         const rows = measurements.scenarios[at]!.steps[position]!.splits?.get(name);
-        if (rows) (isMeasured(scenario) && !isResources(planned) ? ofMeasured : ofOthers).push({ step, region, rows });
+        if (rows) (isMeasured(scenario) ? ofMeasured : ofOthers).push({ step, region, rows });
       }
     }
   }
@@ -58,7 +58,7 @@ function* reportOf(
 ): Generator<number, SplitReport | null> {
   const { name, header } = split;
   const isDefault = isDefaultSplit(name);
-  if (isDefault && names.size < 2) return null;
+  if (isDefault && names.size === 0) return null;
   const [ofMeasured, ofOthers]: [SplitRows, SplitRows] = [new Map(), new Map()];
   const steps: SplitReport['steps'][number][] = [];
   for (const [at, scenario] of plan.scenarios.entries()) {
@@ -67,7 +67,7 @@ function* reportOf(
       const own = measured.splits?.get(name);
       if (own === undefined) continue;
       const rows = new Map(own).set(noValue, rowWithoutValue(name, measured));
-      addRows(isMeasured(scenario) && !isResources(step) ? ofMeasured : ofOthers, rows);
+      addRows(isMeasured(scenario) ? ofMeasured : ofOthers, rows);
       steps.push({ scenario: scenario.name, step: step.name, rows: rowsOf(rows, names, false) });
       yield rows.size / 4;
     }

@@ -1,7 +1,7 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { sumBy } from '../../lib/sum.ts';
 import { isCacheHit } from '../plan/splits.ts';
-import type { SplitReport, SplitRowReport } from '../result/schema/report.ts';
+import type { RunReport, SplitReport, SplitRowReport } from '../result/schema/report.ts';
 
 /** Counts the answers in the rows of a cache's split, and those of them that the cache gave by itself. */
 export function hitsIn(rows: readonly SplitRowReport[]): { readonly hits: number; readonly answers: number } {
@@ -21,3 +21,7 @@ export function valueWords({ name, isDefault, kind, header }: SplitReport, value
   if (header === undefined) return `server address ${shown}`;
   return `${kind === 'cache' ? 'cache status' : (kind ?? 'value')} ${shown} (${header})`;
 }
+
+/** Lists the splits that reports show. A default one with a single value is only there for later comparisons. */
+export const shownSplits = ({ splits = [] }: RunReport): readonly SplitReport[] =>
+  splits.filter(({ isDefault, rows }) => !isDefault || rows.filter(({ rest }) => rest !== 'none').length > 1);

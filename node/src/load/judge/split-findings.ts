@@ -2,6 +2,7 @@ import { sumBy } from '../../lib/sum.ts';
 import { clip } from '../../lib/text/clip.ts';
 import { formatMs, formatShare } from '../../lib/text/format-number.ts';
 import { type Scenarios, stepWords } from '../figures/names.ts';
+import { valueWords } from '../figures/split-rows.ts';
 import { responseOf } from '../measure/split-values.ts';
 import { isCacheHit } from '../plan/splits.ts';
 import type { FindingCodes } from '../result/findings.ts';
@@ -88,13 +89,6 @@ function findingOf(split: SplitReport, standout: JudgedSplit['standouts'][number
     text: `${who} ${took} (p50)${place} where the others ${tookUsually}${rest}`,
     figures: { p50Ms: times.p50, othersP50Ms: usual.p50, ...counts },
   };
-}
-
-/** Returns `tenant acme`, `term "red shoes"`, `instance b (x-served-by)` or `server address 10.0.0.2`. */
-function valueWords({ name, isDefault, kind, header }: SplitReport, value: string): string {
-  const shown = /^[\w.:-]+$/.test(value) ? value : `"${clip(value, Infinity)}"`;
-  if (!isDefault) return `${name} ${shown}`;
-  return header === undefined ? `server address ${shown}` : `${kind} ${shown} (${header})`;
 }
 
 function missesOf({ name, header, rows }: SplitReport): readonly Finding[] {

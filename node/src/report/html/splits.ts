@@ -1,3 +1,4 @@
+import { shownSplits } from '../../load/figures/split-rows.ts';
 import { type Markup, markup } from '../../lib/escape/markup.ts';
 import type { RunReport, SplitReport } from '../../load/result/schema/report.ts';
 import { percent } from '../paths.ts';
@@ -14,7 +15,7 @@ const maxStepRows = 600;
 
 /** Draws the values of each split on a common axis of time. Returns null if the run has no splits. */
 export function splitSection(report: RunReport): Markup | null {
-  const { splits = [] } = report;
+  const splits = shownSplits(report);
   if (splits.length === 0) return null;
   return markup`${splits.map((split) => drawn(report, split, maxStepRows / splits.length))}`;
 }

@@ -1,3 +1,4 @@
+import { shownSplits } from '../../load/figures/split-rows.ts';
 import { stepsOf } from '../../load/figures/steps.ts';
 import { overviewOf, timeNotes } from '../../load/judgement.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
@@ -77,7 +78,7 @@ function body(report: RunReport, rows: number): readonly string[] {
     ],
     loads: open(loadTable(report)),
     steps: section('Steps', stepTable(report, rows)),
-    splits: (report.splits ?? []).flatMap((split) => {
+    splits: shownSplits(report).flatMap((split) => {
       const table = shortSplitTable(split, rows);
       return section(inLine(table.title), [...blocks(table), ...moreOf(split.rows.length - rows)]);
     }),

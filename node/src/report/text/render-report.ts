@@ -1,3 +1,4 @@
+import { shownSplits } from '../../load/figures/split-rows.ts';
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import {
   type Headline,
@@ -143,7 +144,7 @@ const allSections = (report: RunReport): readonly Section[] =>
     errors,
     kinds: featureTables(report).map(tableSection),
     stages: (...given) => stageSection(...given, Infinity),
-    splits: (report.splits ?? []).map((split) => (_report, colors, width) => wholeSplit(report, split, colors, width)),
+    splits: shownSplits(report).map((split) => (_report, colors, width) => wholeSplit(report, split, colors, width)),
     figures: allTotals,
     metrics: (...given) => metricSection(...given, Infinity),
     steps: placeOfSteps,
@@ -171,7 +172,7 @@ function summarySections(report: RunReport, detail: Detail): readonly Section[] 
     loads: loads.length > 1 && tableSection(compactLoadTable(report)),
     regions: regionSection,
     stages: (...given) => stageSection(...given, detail.stages),
-    splits: (report.splits ?? []).map(
+    splits: shownSplits(report).map(
       (split) => (_report, colors, width) => briefSplit(split, colors, width, detail.splitRows),
     ),
     // A stream is judged by the time to its first event, which the table of steps lacks.

@@ -1,3 +1,4 @@
+import { shownSplits } from '../../load/figures/split-rows.ts';
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
 import { useState } from 'preact/hooks';
 import { sumBy } from '../../lib/sum.ts';
@@ -61,7 +62,7 @@ export function Measurements({ run, isStale }: { readonly run: ShownRun; readonl
     metrics: (report.loads ?? report.metrics ?? report.thresholds) && h(Explanations, { run, lastMs }),
     charts: h(Charts, { report, lastMs }),
     steps: h(StepTable, { run, rowsOf: 'steps', lastMs }),
-    splits: report.splits?.map(splitTable).map(draw),
+    splits: shownSplits(report).map(splitTable).map(draw),
     stages: [stageTable(report), ...gaugeTables(stageGaugeTitle, gaugedStages(report, maxGaugedStages))].map(draw),
     errors: h(Errors, { run }),
     regions: report.regions.length > 1 && h(StepTable, { run, rowsOf: 'regions', lastMs }),

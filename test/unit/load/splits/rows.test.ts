@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { sumBy } from '../../../../node/src/lib/sum.ts';
 import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
+import { shownSplits } from '../../../../node/src/load/figures/split-rows.ts';
 import { seededRandom } from '../../../../node/src/load/generator/scenario/values/random.ts';
 import { byDepth } from '../../../support/depth.ts';
 import { countsOf, merged, planOf, runOf } from './a-run.ts';
@@ -86,8 +87,9 @@ describe('a default split', () => {
   });
 
   it('appears if its header has several values that recur, unless the plan switches it off', async () => {
-    const { splits } = runOf(await planOf(), (n) => ({ headers: headersOf(n) })).report();
-    expect(splits!.map(({ name, kind, rows }) => [name, kind, countsOf(rows)])).toEqual([
+    const report = runOf(await planOf(), (n) => ({ headers: headersOf(n) })).report();
+    expect(report.splits!.map(({ name }) => name)).toEqual(['x-served-by', 'x-app-version', 'x-cache']);
+    expect(shownSplits(report).map(({ name, kind, rows }) => [name, kind, countsOf(rows)])).toEqual([
       ['x-served-by', 'instance', { 'web-0': [100, 0], 'web-1': [100, 0] }],
       ['x-cache', 'cache', { HIT: [150, 0], MISS: [50, 0] }],
     ]);

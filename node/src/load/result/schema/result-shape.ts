@@ -173,7 +173,7 @@ export const resultShape = object({
   /** How each `dataFile` and data set was used. Omitted if the plan has none. */
   data: optional(list(dataUse)),
   /** The same measurements by region. The list has one element if all nodes share a region. */
-  /** Those that the plan has written, and then the default ones that had several values. Omitted if there are none. */
+  /** Those that the plan has written, and then the default ones that had a value. Omitted if there are none. */
   splits: optional(list(split)),
   regions: list(region),
   books: iterations,

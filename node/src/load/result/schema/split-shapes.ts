@@ -37,7 +37,7 @@ export const split = object({
   header: optional(text),
   /** What the values stand for, if tutti knows that. */
   kind: optional(openEnum<SplitKind>()),
-  /** Of all `steps` together, apart from resources and scenarios with `measured: false`, unless there are no others. */
+  /** Of all `steps` together, apart from scenarios with `measured: false`, unless there are no others. */
   rows: list(row).max(100),
   /** Only the steps in which any request had a value. */
   steps: list(object({ ...each(text, 'scenario', 'step'), rows: list(row).max(100) })),
