@@ -115,7 +115,8 @@ export function thresholdCharts(
   for (const threshold of thresholds) {
     const { condition } = threshold;
     if (condition === undefined || charts.length === most) break;
-    if (isInPicture(report, threshold, condition)) continue;
+    // The values of a split have no timeline.
+    if (condition.split !== undefined || isInPicture(report, threshold, condition)) continue;
     const periods = timelineOf(report, condition) ?? [];
     const lines = judgedLines(report, condition, periods);
     if (periods.length < 2 || !periods.some((period) => lines[0]?.measure(period) != null)) continue;

@@ -22,6 +22,6 @@ export function valueWords({ name, isDefault, kind, header }: SplitReport, value
   return `${kind === 'cache' ? 'cache status' : (kind ?? 'value')} ${shown} (${header})`;
 }
 
-/** Lists the splits that reports show. A default one with a single value is only there for later comparisons. */
+/** Lists the splits that reports show. A default one with a single row is only there for later comparisons. */
 export const shownSplits = ({ splits = [] }: RunReport): readonly SplitReport[] =>
-  splits.filter(({ isDefault, rows }) => !isDefault || rows.filter(({ rest }) => rest !== 'none').length > 1);
+  splits.filter(({ isDefault, rows }) => !isDefault || rows.length > 1);

@@ -56,6 +56,7 @@ export function splitFindings(splits: readonly JudgedSplit[], plan: Scenarios): 
 /** Two splits that name the same instance have made the same pairs, apart from a few requests without a response. */
 const isSame = (one: Standout, other: Standout): boolean =>
   one.how === other.how &&
+  [...one.steps].some((step) => other.steps.has(step)) &&
   (['pairs', 'worse'] as const).every((key) => Math.abs(one.score[key] - other.score[key]) <= 0.05 * one.score[key]);
 
 function findingOf(split: SplitReport, standout: JudgedSplit['standouts'][number], plan: Scenarios): Finding {

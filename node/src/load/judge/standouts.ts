@@ -21,6 +21,8 @@ export interface Standout extends Partial<Omit<SplitCell, 'rows'>> {
   readonly how: 'slow' | 'failing';
   /** Of all its pairs. */
   readonly score: Score;
+  /** The steps that have those pairs. */
+  readonly steps: ReadonlySet<string>;
   /** These two are without the hits of a cache. */
   readonly own: SplitRow;
   readonly others: SplitRow;
@@ -125,7 +127,7 @@ export function* standoutsOf(
     for (const { id, cells, score } of suspects.sort(byProof)) {
       if (found.length === maxPerSplit || found.some((each) => each.id === id)) continue;
       const place = locate({ trouble, minProof, all: cells }, cells);
-      if (place !== null) found.push({ id, how: trouble.how, score, ...place });
+      if (place !== null) found.push({ id, how: trouble.how, score, steps: stepsIn(cells), ...place });
       yield cells.length / (place === null ? 50 : 1);
     }
   }
@@ -158,7 +160,7 @@ function locate(
   cells: readonly Cell[],
   isInProven = false,
   mayProve = true,
-): Omit<Standout, 'id' | 'how' | 'score'> | null {
+): Omit<Standout, 'id' | 'how' | 'score' | 'steps'> | null {
   const { trouble, minProof, all } = search;
   const leads = ({ pairs, worse, better }: Score, part = 1): boolean =>
     worse - better >= part * trouble.minLead * pairs;
@@ -191,6 +193,9 @@ function locate(
   }
   return null;
 }
+
+const stepsIn = (cells: readonly Cell[]): ReadonlySet<string> =>
+  new Set(cells.flatMap(({ own, step }) => (own.pairs > 0 ? JSON.stringify(step) : [])));
 
 const scoreOf = (cells: readonly Cell[], { counts }: Trouble): Score => ({
   pairs: sumBy(cells, ({ own }) => own[counts.pairs]),

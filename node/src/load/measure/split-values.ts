@@ -10,13 +10,13 @@ import { groupBy } from '../../lib/collections.ts';
 
 // Reads the rows of a split from merged measurements.
 
-const emailAddress = /[^\s@,;<>"']+@[^\s@,;<>"']+\.\w+/g;
+const emailAddress = /[^\s@,;<>"']+(?:@|%40)[^\s@,;<>"']+\.\w+/g;
 const ipAddress =
   /(?<![\d.])\d{1,3}([.-])\d{1,3}(?:\1\d{1,3}){2}(?!\.?\d)|(?<![\w:])(?:[\da-f]{0,4}:){2,7}[\da-f]{1,4}\b/gi;
 
 /** Hides what may identify a person or an inner network. Like a body, that is shown only on request. */
 export function withoutPrivate(name: string, label: string): string {
-  const masked = label.includes('@') ? label.replace(emailAddress, '***') : label;
+  const masked = /@|%40/.test(label) ? label.replace(emailAddress, '***') : label;
   return isDefaultSplit(name) ? masked.replace(ipAddress, '***') : masked;
 }
 
@@ -31,9 +31,13 @@ export function valueNames(
     step.splits?.get(name)?.forEach(({ label }, id) => labels.set(id, saferLabel(labels.get(id) ?? label, label)));
   labels.delete(otherValues);
   const byId = [...labels].sort(([one], [other]) => one - other);
-  const alike = groupBy(byId, ([, label]) => (showsPrivate ? label : withoutPrivate(name, label)));
-  const named = [...alike].flatMap(([label, all]) =>
-    all.map(([id], at) => [id, all.length > 1 || label === '***' ? `${label} #${at + 1}` : label] as const),
+  // The numbers are the same whether private values are shown or not, so that the terminal and a report agree.
+  const alike = groupBy(byId, ([, label]) => withoutPrivate(name, label));
+  const named = [...alike].flatMap(([shared, all]) =>
+    all.map(([id, label], at) => {
+      const isPlain = showsPrivate && label !== shared && all.filter(([, other]) => other === label).length === 1;
+      return [id, isPlain ? label : all.length > 1 || shared === '***' ? `${shared} #${at + 1}` : shared] as const;
+    }),
   );
   return new Map(named.sort(([, one], [, other]) => inOrder(one, other)));
 }

@@ -4,7 +4,7 @@ import { decodeMeasurements } from '../../../../node/src/load/measure/encoding/e
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import type { RunReport, SplitRowReport } from '../../../../node/src/load/result/schema/report.ts';
 import { checkPlanHere } from '../../../../node/src/load/validate/check-plan.ts';
-import { runAgainst, type SimulatedRun } from '../generator/simulated-site.ts';
+import { runAgainst, type SimulatedRun, type Site } from '../generator/simulated-site.ts';
 
 export interface Answer {
   readonly ms?: number;
@@ -24,12 +24,17 @@ scenarios: [{ name: s, steps: [${steps}] }]
 ${more}`);
 
 /** Runs the real generator against a site whose requests are numbered from 0. */
-export function runOf(plan: Plan, answerTo: (number: number, path: string) => Answer): SimulatedRun {
+export function runOf(
+  plan: Plan,
+  answerTo: (number: number, path: string) => Answer,
+  site: Partial<Site> = {},
+): SimulatedRun {
   let count = 0;
   // The site asks for the answer to a request, and then for its time.
   let latest: Answer = {};
   return runAgainst(
     {
+      ...site,
       responseMs: () => latest.ms ?? 20,
       answer(_, request) {
         latest = answerTo(count++, request.split(' ')[1]!);

@@ -3,6 +3,7 @@ import { sumBy } from '../../../../node/src/lib/sum.ts';
 import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import { shownSplits } from '../../../../node/src/load/figures/split-rows.ts';
 import { seededRandom } from '../../../../node/src/load/generator/scenario/values/random.ts';
+import { headlineOf } from '../../../../node/src/load/judgement.ts';
 import { byDepth } from '../../../support/depth.ts';
 import { countsOf, merged, planOf, runOf } from './a-run.ts';
 
@@ -58,6 +59,18 @@ describe('a split by a header', () => {
     },
   );
 
+  it('names the instance whose head has arrived, although its body never does', async () => {
+    const answer = (n: number) => ({ headers: { 'X-Node': `n${n % 2}` } });
+    const { splits, scenarios } = runOf(await planOf({ config: byInstance }), answer, { staysOpen: true }).report();
+    expect(countsOf(splits![0]!.rows)).toEqual({ n0: [100, 100], n1: [100, 100] });
+    expect(scenarios[0]!.steps[0]!.examples![0]!.splits).toEqual([{ name: 'instance', value: 'n0' }]);
+  });
+
+  it('says so if no response has that header', async () => {
+    const { notes } = headlineOf(runOf(await planOf({ config: byInstance }), () => ({})).report());
+    expect(notes).toContain('no request had a value of the split "instance"');
+  });
+
   it('gives a request that got no response to the row without a value, as a lower bound', async () => {
     const plan = await planOf({ config: byInstance });
     const { splits } = runOf(plan, (n) => ({ ms: n % 4 === 0 ? 60_000 : 20, headers: { 'X-Node': 'a' } })).report();
@@ -97,6 +110,13 @@ describe('a default split', () => {
     expect(JSON.stringify(without.sent)).not.toContain('splits');
   });
 
+  it('is shown if only some responses have its header, as those of a canary', async () => {
+    const report = runOf(await planOf(), (n) => ({
+      headers: { 'X-Revision': n % 5 === 0 ? 'new' : undefined },
+    })).report();
+    expect(shownSplits(report).map(({ rows }) => countsOf(rows))).toEqual([{ new: [40, 0], '(none)': [160, 0] }]);
+  });
+
   it('keeps fewer values in a plan with many steps', async () => {
     const steps = Array.from({ length: 100 }, (_, at) => `{ name: s${at}, request: { path: /${at} } }`).join();
     const run = runOf(await planOf({ steps, rate: 1 }), (n) => ({ ms: 1, headers: { 'X-Served-By': `w${n % 7}` } }));
@@ -110,13 +130,7 @@ describe('a default split', () => {
 
 describe('a value', () => {
   const tokens = ['a8F3kZ91qL0xW7eR2tY5uB4n', 'Q1w2E3r4T5y6U7i8O9p0A1s2'];
-  const values = [
-    ...tokens,
-    'ann@shop.example',
-    'bob@shop.example',
-    '10.0.0.7:80',
-    Buffer.from('größe').toString('latin1'),
-  ];
+  const values = [...tokens, 'ann@shop.example', 'bob%40shop.example', '10.0.0.7:80', 'größe'];
   const headersOf = (n: number) => ({ 'X-Node': values[n % 6], 'X-Served-By': ['10.0.0.7:80', 'ip-10-0-0-8'][n % 2] });
   const valuesIn = ({ splits }: ReturnType<typeof buildReport>) =>
     splits!.map(({ rows }) => rows.map(({ value }) => value));
@@ -124,14 +138,7 @@ describe('a value', () => {
   it('is counted before it is masked, and private ones leave no generator', async () => {
     const run = runOf(await planOf({ config: byInstance, rate: 36 }), (n) => ({ headers: headersOf(n) }));
     const report = run.report();
-    expect(valuesIn(report)[0]).toEqual([
-      '*** #1',
-      '*** #2',
-      '*** #3',
-      '*** #4',
-      '10.0.0.7:80',
-      expect.stringMatching(/^gr/),
-    ]);
+    expect(valuesIn(report)[0]).toEqual(['*** #1', '*** #2', '*** #3', '*** #4', '10.0.0.7:80', 'größe']);
     expect(valuesIn(report)[1]).toEqual(['***:80', 'ip-***']);
     expect(report.splits![0]!.rows.map(({ requests }) => requests)).toEqual([30, 30, 30, 30, 30, 30]);
     expect(JSON.stringify([run.sent, report])).not.toMatch(new RegExp([...tokens, '@shop', '10-0-0-8'].join('|')));
@@ -142,7 +149,9 @@ describe('a value', () => {
     const input = runOf(plan, (n) => ({ headers: headersOf(n) })).reportInput();
     expect(valuesIn(buildReport(input)).flat()).toEqual(expect.arrayContaining(['ann@shop.example', 'ip-10-0-0-8']));
     const withheld = buildReport({ ...input, run: { ...input.run, bodies: 'withheld' } });
-    expect(JSON.stringify(withheld)).not.toMatch(/@shop|10-0-0-8/);
+    expect(JSON.stringify(withheld)).not.toMatch(/(?:@|%40)shop|10-0-0-8/);
+    const masked = buildReport(input).splits![0]!.rows.filter(({ value }) => value!.startsWith('***'));
+    expect([masked.length, withheld.splits![0]!.rows]).toEqual([2, expect.arrayContaining(masked)]);
     expect(JSON.stringify(buildReport(input))).not.toContain(tokens[0]);
   });
 });

@@ -3,6 +3,7 @@ import { prepareBaseline } from '../../../../node/src/load/baselines.ts';
 import { withBaseline } from '../../../../node/src/load/judge/baseline/index.ts';
 import { exitCodeOf, headlineOf, headlineText } from '../../../../node/src/load/judgement.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
+import { thresholdCharts } from '../../../../node/src/report/metric-charts.ts';
 import { type Answer, merged, planOf, runOf } from './a-run.ts';
 
 const config = 'splitBy: { instance: { header: X-Node } }';
@@ -25,6 +26,7 @@ describe('a threshold for each value', () => {
     ]);
     expect(exitCodeOf(report)).toBe(99);
     expect(headlineText(headlineOf(report))).toMatch(/p95 response time for instance "canary" was (49|50|51)\d ms/);
+    expect(thresholdCharts(report, report.thresholds!.slice(1), 9)).toEqual([]);
     expect(new Set(report.thresholds!.map(({ id }) => id)).size).toBe(3);
     expect(exitCodeOf(runOf(plan, withCanary({})).report())).toBe(0);
   });
@@ -41,10 +43,13 @@ describe('a threshold for each value', () => {
     const plan = await planWith(eachInstance, '{ name: a, request: { path: /a } }, { name: b, request: { path: /b } }');
     const ofOtherService = runOf(plan, (_, path) => (path === '/b' ? { ms: 500 } : from('a'))).report();
     expect(outcomesOf(ofOtherService)).toEqual([['"a"', true]]);
+    expect(headlineText(headlineOf(ofOtherService))).toMatch(
+      /but a threshold for each instance has not judged step "?b/,
+    );
     const unnamed = runOf(plan, (n) => (n % 50 === 0 ? { ms: 500 } : from('a'))).report();
     expect(outcomesOf(unnamed)).toEqual([
       ['"a"', true],
-      ['without a value', false],
+      ['(no value)', false],
     ]);
   });
 

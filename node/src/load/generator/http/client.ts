@@ -175,7 +175,7 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
     exchange.bytesReceived = 0;
     exchange.resent = 0;
     exchange.refusals = 0;
-    exchange.resetCode = exchange.servedBy = exchange.address = null;
+    exchange.resetCode = exchange.servedBy = exchange.address = exchange.head = null;
     exchange.requestId++;
     this.#deadlines.start(exchange, nowMs);
     const address = this.#resolver.known(request.origin, exchange.turn, nowMs);

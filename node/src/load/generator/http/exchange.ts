@@ -87,12 +87,20 @@ export class Exchange implements Linked<Exchange> {
   connection: { cancel(): void } | null = null;
   /** Where the request was sent. Null until it has a connection. */
   address: { readonly address: string } | null = null;
+  /** The status and the headers of a response that did not arrive all at once. They outlast its failure. */
+  head: KeptResponse | null = null;
   /** The HTTP/1.1 connection that stayed open after the response. Tell it whether the step has failed. */
   servedBy: { onJudged(hasFailed: boolean): void } | null = null;
   /** The connections of the user. Null unless each user has its own. */
   userConnections: UserConnections | null = null;
   previous: Exchange | null = null;
   next: Exchange | null = null;
+
+  /** The address of the server, if its host has several. */
+  get oneOfAddresses(): string | null {
+    const { address, request } = this;
+    return address !== null && (request!.origin.resolution.addresses?.inUse ?? 0) > 1 ? address.address : null;
+  }
 
   constructor(handler: ExchangeHandler) {
     this.handler = handler;

@@ -1,7 +1,9 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { formatCounted } from '../../../lib/text/format-number.ts';
 import type { RunReport } from '../../result/schema/report.ts';
-import { loadWords } from '../../figures/names.ts';
+import { loadWords, stepWords } from '../../figures/names.ts';
+import { measuredSteps } from '../../figures/steps.ts';
+import { choosesStep } from '../../plan/step-classes.ts';
 import { endedEarly } from './failed-requests.ts';
 import { iterationsText, ratesText } from '../../figures/run.ts';
 import { type Note, noteOf, remarks } from './note.ts';
@@ -17,7 +19,7 @@ const maxScenariosNamed = 5;
  * "but" in a headline, and the remarks after it have its details.
  */
 export const reservationsOf = (report: RunReport): readonly Note[] =>
-  [dilution, missingValues, lostConnections, unfinishedStops].flatMap((notesOf) => notesOf(report));
+  [dilution, missingValues, stepsWithoutValue, lostConnections, unfinishedStops].flatMap((notesOf) => notesOf(report));
 
 const reservation = (clause: string, ...details: readonly string[]): readonly Note[] => [
   ...noteOf('reservation', clause, clause),
@@ -35,6 +37,29 @@ function dilution({ thresholds = [] }: RunReport): readonly Note[] {
 function missingValues(report: RunReport): readonly Note[] {
   const partly = partlyJudged(report);
   return partly === null ? [] : reservation(partly.summary, partly.cause, partly.remedy);
+}
+
+/** A threshold for each value does not judge a step that never had one, which may be the slow one. */
+function stepsWithoutValue(report: RunReport): readonly Note[] {
+  for (const { condition, passed } of report.thresholds ?? []) {
+    if (condition?.split === undefined || passed !== true) continue;
+    const { steps = [] } = report.splits?.find(({ name }) => name === condition.split) ?? {};
+    const [first, ...more] = measuredSteps(report).filter(
+      (each) =>
+        each.response.count > 0 &&
+        (condition.scenario ?? each.scenario) === each.scenario &&
+        choosesStep(condition, each) &&
+        !steps.some(({ scenario, step }) => scenario === each.scenario && step === each.name),
+    );
+    if (first === undefined) continue;
+    const where =
+      stepWords(first, report) + (more.length > 0 ? ` and ${formatCounted(more.length, 'other step')}` : '');
+    return reservation(
+      `a threshold for each ${condition.split} has not judged ${where}`,
+      'no request there had a value; give such steps a threshold of their own, and this one a "step" or a "scenario"',
+    );
+  }
+  return [];
 }
 
 /** A run whose users were thrown out had less load than it seems. */
@@ -57,6 +82,9 @@ function unfinishedStops({ run, scenarios }: RunReport): readonly Note[] {
 /** Lists what is worth knowing about a run, but does not change its headline. */
 export const sideRemarks = (report: RunReport): readonly Note[] =>
   remarks(
+    ...(report.splits ?? []).map(({ name, rows }) =>
+      rows.length === 0 && report.totals.requests > 0 ? `no request had a value of the split "${name}"` : null,
+    ),
     report.run.baseline === undefined ? null : `compared with the baseline ${report.run.baseline}`,
     ...(report.baseline?.notes ?? []),
     ...unmeasuredFailures(report),

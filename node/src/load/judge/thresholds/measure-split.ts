@@ -38,11 +38,11 @@ export function partsByValue(
     row === undefined || row.requests + row.failed + row.timesUs.count === 0
       ? []
       : [{ threshold: { ...threshold, value }, sample: sampleOf(threshold, row) }];
-  const missing = `the split has more than ${splitLimits.values} values, and ${formatCounted(leftOut.requests, 'request')} had one that was left out`;
+  const missing = `the split has more than ${splitLimits.values} values, and ${formatCounted(leftOut.requests, 'request')} had one that was left out; split by something with fewer values`;
   const parts = [
     ...[...names].flatMap(([id, name]) => partOf(JSON.stringify(name), rows.get(id))),
-    ...partOf('with other values', leftOut).map((part) => ({ ...part, missing })),
-    ...partOf('without a value', withoutValue),
+    ...partOf('(other values)', leftOut).map((part) => ({ ...part, missing })),
+    ...partOf('(no value)', withoutValue),
   ];
   return parts.length > 0 ? parts : [{ threshold, sample: createSample() }];
 }

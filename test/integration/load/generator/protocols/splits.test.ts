@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { createServer as createHttp2Server } from 'node:http2';
 import { afterEach, expect, it, vi } from 'vitest';
+import { WebSocketServer } from 'ws';
 import { frameOf } from '../../../../../node/src/load/generator/protocols/grpc/framing.ts';
 import { samplesHeaderOf } from '../../../../../node/src/load/generator/sample-recorder.ts';
 import type { StepMeasurements } from '../../../../../node/src/load/measure/measurements.ts';
@@ -23,9 +24,9 @@ const countsOf = ({ splits }: StepMeasurements, name: string) =>
   Object.fromEntries([...splits!.get(name)!.values()].map(({ label, requests }) => [label, requests]));
 
 /** Ends the load once the server has answered ten requests, and waits for the last ones. */
-async function runTen(engine: Awaited<ReturnType<typeof startEngine>>): Promise<StepMeasurements> {
+async function runTen(engine: Awaited<ReturnType<typeof startEngine>>, step = 0): Promise<StepMeasurements> {
   await vi.waitFor(() => expect(engine.csv().split('\n').length).toBeGreaterThan(10), { timeout: 60_000 });
-  return (await engine.end(0)).steps[0]!;
+  return (await engine.end(0)).steps[step]!;
 }
 
 it.each([
@@ -57,6 +58,21 @@ it.each([
     '=two, "2"': ending(`,MISS,"'=two, ""2""",shop-a`),
   });
   expect(countsOf(measured, 'tenant')).toEqual({ 'shop-a': measured.requests });
+});
+
+it.each([
+  ['a stream', '{ request: { path: / }, stream: { format: sse }, steps: [{ receive: { until: "true" } }] }'],
+  ['a WebSocket', '{ websocket: { path: / }, steps: [{ receive: { until: "true" } }] }'],
+])('the messages of %s have the header of its response', async (_, step) => {
+  const server = createServer((_, response) => {
+    response.writeHead(200, { 'content-type': 'text/event-stream', 'x-node': 'one' }).write('data: 1\n\n');
+  });
+  new WebSocketServer({ server })
+    .on('headers', (lines) => lines.push('X-Node: one'))
+    .on('connection', (socket) => socket.on('error', () => undefined).send('1'));
+  const engine = await startEngine(planWith(`http://127.0.0.1:${await listen(server)}`, step));
+  const received = await runTen(engine, 1);
+  expect([received.requests > 0, countsOf(received, 'node')]).toEqual([true, { one: received.requests }]);
 });
 
 // Not every system has a second loopback address.

@@ -231,7 +231,7 @@ it('a flooded socket is not read until it has caught up, and other sockets do no
     ] as [never, never];
     const socket = new OpenSocket(
       set,
-      { connection, request: null!, subprotocol: '', keepAlive: null, parts, context },
+      { connection, request: null!, server: null!, subprotocol: '', keepAlive: null, parts, context },
       0,
     );
     connection.emit('data', Buffer.alloc(3 * frames, Buffer.from([0x81, 1, 0x78])));

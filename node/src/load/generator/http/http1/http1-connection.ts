@@ -138,6 +138,7 @@ export class Http1Connection implements Connection {
     else {
       exchange.bytesReceived += length;
       const stopped = parser.push(bytes, 0, length);
+      if (parser.hasHead && (!parser.isDone || parser.status === 101)) exchange.head ??= parser.head();
       if (parser.isDone && parser.status === 101) this.#upgrade(exchange, bytes.subarray(stopped, length));
       else if (parser.isDone) this.#complete(exchange, stopped === length);
       else if (this.#isAbandoned) this.#abandon(exchange, stopped !== -1);
@@ -221,7 +222,8 @@ export class Http1Connection implements Connection {
     const [exchange, parser] = [this.#exchange!, this.#parser!];
     const reader = exchange.bodyReader!;
     if (bytes.length > 0) this.#isAbandoned = !reader.onData(bytes, parser, nowMs);
-    else if (reader.onHead !== undefined) this.#isAbandoned = !reader.onHead(exchange, parser.head(), nowMs);
+    else if (reader.onHead !== undefined)
+      this.#isAbandoned = !reader.onHead(exchange, (exchange.head = parser.head()), nowMs);
     (this.#pacer ??= new ReadPacer(this.#socket, this.#clock)).charge(nowMs);
   }
 

@@ -72,6 +72,10 @@ export class ResponseParser extends KeptResponse {
     if (spareParsers.length < maxSpareParsers) spareParsers.push(this);
   }
 
+  get hasHead(): boolean {
+    return this.#state > headerLine;
+  }
+
   get isDone(): boolean {
     return this.#state === done;
   }

@@ -89,7 +89,7 @@ export class Http2Stream implements StreamListener {
     if (status === 100 || status >= 200) this.#continueWait?.onStatus(status);
     const exchange = this.#exchange;
     if (status < 200 || exchange === null) return;
-    const response = (this.#response = new KeptResponse(2, exchange.request!.parseOptions));
+    const response = (this.#response = exchange.head = new KeptResponse(2, exchange.request!.parseOptions));
     response.status = status;
     response.addHeaders(headers);
     const { clock } = this.#owner.parts;

@@ -1,3 +1,4 @@
+import type { Server } from '../request/timed-step.ts';
 import { countExtra } from '../../../measure/extras.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
 import type { HttpRequest } from '../../http/request.ts';
@@ -33,6 +34,7 @@ export interface ConversationParts {
   /** The step that opens it, and its request. */
   readonly context: StepContext;
   readonly request: HttpRequest;
+  readonly server: Server;
   /** Whether the client can send messages. */
   readonly isTwoWay: boolean;
   /** Overrides the meaning of an end by the target. */
@@ -45,6 +47,7 @@ export interface ConversationParts {
  */
 export abstract class Conversation implements Scope {
   readonly request: HttpRequest;
+  readonly server: Server;
   /** Null if no step reads messages, or none will any more. */
   inbox: Inbox | null;
   /** What a message that arrives now is timed from. */
@@ -75,9 +78,10 @@ export abstract class Conversation implements Scope {
   #isReported = false;
   #isLeft = false;
 
-  constructor({ parts, context, request, isTwoWay, onClose }: ConversationParts, nowMs: number) {
+  constructor({ parts, context, request, server, isTwoWay, onClose }: ConversationParts, nowMs: number) {
     const { conversations, transcript } = parts;
     this.request = request;
+    this.server = server;
     this.inbox = conversations.keepsMessages ? new Inbox(conversations.inboxTotals) : null;
     this.cause = this.#opening = { plannedMs: nowMs, sentAtMs: nowMs, readers: [] };
     this.measured = context.measured;

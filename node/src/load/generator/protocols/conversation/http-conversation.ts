@@ -30,7 +30,7 @@ export abstract class HttpConversation extends Conversation implements ExchangeH
 
   constructor({ parts, context, exchange, head, isTwoWay }: HeldExchange, nowMs: number) {
     const { client, conversations } = parts;
-    super({ parts, context, request: exchange.request!, isTwoWay }, nowMs);
+    super({ parts, context, request: exchange.request!, server: exchange, isTwoWay }, nowMs);
     this.#client = client;
     this.#open = conversations.open.add(this);
     this.#exchange = exchange;

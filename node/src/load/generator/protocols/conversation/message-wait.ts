@@ -4,7 +4,7 @@ import { PhaseClock } from '../../http/phase-clock.ts';
 import type { HttpRequest } from '../../http/request.ts';
 import type { ExamplePicker } from '../request/example-picker.ts';
 import type { ThresholdWatch } from '../request/threshold-watch.ts';
-import { TimedStep } from '../request/timed-step.ts';
+import { type Server, TimedStep } from '../request/timed-step.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import type { Cause, ReceivedMessage } from './inbox.ts';
 import type { Conversation, ConversationEnd, Waiter } from './conversation.ts';
@@ -60,6 +60,15 @@ export abstract class MessageWait extends TimedStep implements Waiter, Linked<Me
 
   protected get fedAtMs(): number | null {
     return null;
+  }
+
+  protected override get server(): Server {
+    return this.conversation.server;
+  }
+
+  /** A message has no headers, but comes from the server that has opened its conversation. */
+  protected override headOf(): Server['head'] {
+    return this.server.head;
   }
 
   onMessage(_message: ReceivedMessage): boolean {

@@ -18,7 +18,7 @@ import { owesFirstEvent } from '../stream/first-events.ts';
 import { followRedirect, maxRedirects, type Trust } from '../../http/redirect.ts';
 import { withCookies } from './request-headers.ts';
 import type { ThresholdWatch } from './threshold-watch.ts';
-import { TimedStep } from './timed-step.ts';
+import { type Server, TimedStep } from './timed-step.ts';
 
 /** The result of reading a response. */
 export interface Reading {
@@ -101,9 +101,8 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     return this.#reader?.fedAtMs ?? null;
   }
 
-  protected override get address(): string | null {
-    const { address, request } = this.#exchange;
-    return address !== null && (request!.origin.resolution.addresses?.inUse ?? 0) > 1 ? address.address : null;
+  protected override get server(): Server {
+    return this.#exchange;
   }
 
   protected override get isListening(): boolean {

@@ -11,6 +11,8 @@ export interface Traffic {
   /** As it was sent before any redirect. A call of code has no address. */
   readonly firstRequest: Partial<HttpRequest>;
   readonly response: Response | null;
+  /** The headers by which it is split. They may be there without a response. */
+  readonly head: Response | null;
   /** The server's address, if its host has several. */
   readonly address: string | null;
 }
@@ -24,12 +26,12 @@ export const bodyOf = (context: StepContext, response: Response): string =>
 
 /** Notes the address and the values of the splits. The returned function masks them, also after the step has ended. */
 export function deferTexts(ended: Traffic, hasUrl: boolean): () => Pick<RequestExample, 'url' | 'splits'> {
-  const { context, response, address } = ended;
+  const { context, head, address } = ended;
   const { measured, splitter, splitValues } = context;
   const { origin, path = '' } = ended.firstRequest;
   const mask = context.deferMask();
   // The response is reused for the next request.
-  const headers = new Map(splitter?.neededHeaders.map((name) => [name, response?.headers(name)]));
+  const headers = new Map(splitter?.neededHeaders.map((name) => [name, head?.headers(name)]));
   return () => {
     const outcome = { response: { headers: (name: string) => headers.get(name) ?? [] }, address };
     const labels = Object.entries(splitter?.labelsOf({ measured, splitValues, mask }, outcome) ?? {});

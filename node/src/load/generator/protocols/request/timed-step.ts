@@ -3,6 +3,7 @@ import { tally } from '../../../measure/during-load.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
 import { SparseHistogram } from '../../../measure/histogram/sparse-histogram.ts';
 import { countStatus, noStatus, recordAnswer } from '../../../measure/statuses.ts';
+import type { Exchange } from '../../http/exchange.ts';
 import type { PhaseClock } from '../../http/phase-clock.ts';
 import type { HttpRequest } from '../../http/request.ts';
 import { reportedStatus, type Response } from '../../response.ts';
@@ -12,6 +13,10 @@ import type { EndedRequest, ExamplePicker } from './example-picker.ts';
 import type { ThresholdWatch } from './threshold-watch.ts';
 import { traceIdOf } from './traceparent.ts';
 import { Histogram } from '../../../measure/histogram/histogram.ts';
+
+/** Who has answered, as far as that is known even if the response then broke off. */
+export type Server = Pick<Exchange, 'head' | 'oneOfAddresses'>;
+const noServer: Server = { head: null, oneOfAddresses: null };
 
 /** Shorter waits are normal, so they are not recorded while a request is still open. */
 export const longWaitMs = 1_000;
@@ -48,9 +53,13 @@ export abstract class TimedStep {
     return this.request;
   }
 
-  /** The address of the server, if its host has several. */
-  protected get address(): string | null {
-    return null;
+  protected get server(): Server {
+    return noServer;
+  }
+
+  /** Returns the headers by which an attempt is split. */
+  protected headOf(response: Response | null): Response | null {
+    return response ?? this.server.head;
   }
 
   /** Whether the target owes the step nothing, as with a feed that may have no news. Such a wait is never a stall. */
@@ -185,9 +194,10 @@ export abstract class TimedStep {
     const ms = nowMs - this.plannedMs;
     const isTimed = timedAs !== null;
     const { sample, splitter } = this.context;
-    const { address } = this;
+    const head = this.headOf(response);
+    const address = this.server.oneOfAddresses;
     splitter?.record(this.context, {
-      response,
+      response: head,
       address,
       isRequest: response !== null || failure !== null,
       hasFailed: failure !== null,
@@ -199,13 +209,25 @@ export abstract class TimedStep {
     if (sample !== null) {
       sample.plannedMs = this.plannedMs;
       sample.traceId = traceIdOf(this.request);
-      sample.splits = splitter?.textsOf(this.context, { response, address });
+      sample.splits = splitter?.textsOf(this.context, { response: head, address });
       if (status !== noStatus) sample.status = status;
       if (isTimed) [sample.responseMs, sample.serviceMs] = [ms, nowMs - this.sentAtMs];
     }
     if (this.#picker?.wants(failure, ms) !== true) return;
     const { context, request, firstRequest, sentAtMs } = this;
-    this.#picker.offer({ context, request, firstRequest, sentAtMs, response, address, status, failure, ms, isTimed });
+    this.#picker.offer({
+      context,
+      request,
+      firstRequest,
+      sentAtMs,
+      response,
+      head,
+      address,
+      status,
+      failure,
+      ms,
+      isTimed,
+    });
   }
 }
 

@@ -51,7 +51,9 @@ class WebSocketProtocol extends ConversationProtocol {
         return { response, reason, failure: 'protocol_error' };
       }
       const [subprotocol = ''] = response.headers('sec-websocket-protocol');
-      const own = { connection, request, onClose: step.onClose, keepAlive: keepAliveFor?.(context) ?? null };
+      // The exchange is reused for other requests.
+      const server = { head: exchange.head, oneOfAddresses: exchange.oneOfAddresses };
+      const own = { connection, request, server, onClose: step.onClose, keepAlive: keepAliveFor?.(context) ?? null };
       context.open(new OpenSocket(this.#sockets, { parts: this.parts, context, subprotocol, ...own }, nowMs));
       return { response };
     };
