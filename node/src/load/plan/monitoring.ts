@@ -11,7 +11,7 @@ export const monitoringLimits = {
   queryLength: 4_000,
   delayMs: 1_800_000,
   /** A capacity search has a dozen runs or more, so only a threshold makes it wait longer than this after each. */
-  delayInSearchMs: 90_000,
+  delayInSearchMs: 120_000,
 };
 
 /** Returns the query of a metric, or undefined if steps record it. */
@@ -21,8 +21,8 @@ export const queryOf = ({ monitoring }: Pick<Plan, 'monitoring'>, metric: string
 /** Returns how long a run may wait for the target's metrics after its load. */
 export const metricsDelayMsOf = ({ monitoring }: Pick<Plan, 'monitoring'>): number => monitoring?.delayMs ?? 0;
 
-/** Prometheus scrapes once a minute unless it is told otherwise, and a scrape may take ten seconds. */
-export const prometheusDelayMs = 75_000;
+/** By default, scrapes come once a minute and may take ten seconds, and VictoriaMetrics hides the last 30 seconds. */
+export const prometheusDelayMs = 105_000;
 /** Google samples once a minute, and then takes up to four minutes to show the sample. */
 export const googleDelayMs = 300_000;
 /** How long the nodes of a stack wait for Google to apply their new role. */
@@ -31,7 +31,7 @@ export const googleRoleWaitSecs = 600;
 interface Preset {
   /** A minute until the next sample, and the time that Google states until that sample is visible. */
   readonly delayMs: number;
-  readonly labels: (project: string, name: string) => Readonly<Record<string, string>>;
+  readonly labels: (project: string, name: string, region?: string) => Readonly<Record<string, string>>;
   /** `{}` stands for the labels. */
   readonly queries: Readonly<Record<string, string>>;
   /** Google writes no sample of these metrics while nothing happens, so they are 0 while another one has values. */
@@ -45,7 +45,12 @@ const busiest = (resource: string): string =>
 export const presets: Readonly<Record<'cloudRun' | 'cloudSql', Preset>> = {
   cloudRun: {
     delayMs: 180_000,
-    labels: (project, name) => ({ monitored_resource: 'cloud_run_revision', project_id: project, service_name: name }),
+    labels: (project, name, region) => ({
+      monitored_resource: 'cloud_run_revision',
+      project_id: project,
+      service_name: name,
+      ...(region !== undefined && { location: region }),
+    }),
     queries: {
       instances: 'sum(run_googleapis_com:container_instance_count{})',
       coldStarts: 'sum(increase(run_googleapis_com:container_startup_latencies_count{}[2m]))',
@@ -78,9 +83,11 @@ export const presetMetrics = (key: PresetKey): readonly string[] =>
   Object.keys(presets[key].queries).map((metric) => `${key}.${metric}`);
 
 /** Returns the queries of a preset. PromQL has the escapes of JSON, so the names stay text whatever they contain. */
-export function presetQueries(key: PresetKey, project: string, name: string): readonly MetricQuery[] {
+export function presetQueries(key: PresetKey, project: string, name: string, region?: string): readonly MetricQuery[] {
   const { labels, queries, zeroWith = {} } = presets[key];
-  const matchers = Object.entries(labels(project, name)).map(([label, value]) => `${label}=${JSON.stringify(value)}`);
+  const matchers = Object.entries(labels(project, name, region)).map(
+    ([label, value]) => `${label}=${JSON.stringify(value)}`,
+  );
   return Object.entries(queries).map(([metric, query]) => ({
     name: `${key}.${metric}`,
     query: query.replaceAll('{}', () => `{${matchers.join(',')}}`),

@@ -12,13 +12,14 @@ export type SecretValues = Readonly<Record<string, string>>;
 
 /** Lists the values that a plan needs from the node that runs it, such as `env.API_TOKEN`. */
 export function secretsIn(plan: Plan): readonly string[] {
-  const { prometheus = '', auth = {} } = plan.monitoring ?? {};
+  const { prometheus = '', auth = {}, headers = [] } = plan.monitoring ?? {};
   const fixed = [
     plan.baseUrl,
     ...(plan.credentialOrigins ?? []),
     plan.proxy ?? '',
     prometheus,
     ...Object.values<string>(auth),
+    ...headers.map(({ value }) => value),
   ];
   const ofFixed = fixed.flatMap((text) => variablesOf(scanTemplate(text).parts));
   return [...new Set([...ofFixed, ...variablesIn(plan)])].filter(isSecretName);

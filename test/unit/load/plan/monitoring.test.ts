@@ -27,6 +27,15 @@ it.each([
   ['cannot be combined with prometheus', textOf("{ prometheus: 'http://a', googleProject: my-project }")],
   ['needs "googleProject"', textOf("{ prometheus: 'http://a', cloudSql: orders }")],
   ["machine's own credentials", textOf('{ googleProject: my-project, auth: { type: bearer, token: a } }')],
+  ["machine's own credentials", textOf('{ googleProject: my-project, headers: { X-Scope-OrgID: a } }')],
+  [
+    'cannot be combined with auth',
+    textOf("{ prometheus: 'http://a', auth: { type: bearer, token: a }, headers: { authorization: b } }"),
+  ],
+  ['is not valid', textOf("{ prometheus: 'http://a', headers: { 'X Tenant': a } }")],
+  ['${tenant}', textOf("{ prometheus: 'http://a', headers: { X-Tenant: '${tenant}' } }")],
+  ['no effect without "cloudRun"', textOf('{ googleProject: my-project, cloudRunRegion: us-east1 }')],
+  ['is not a region', textOf('{ googleProject: my-project, cloudRun: a, cloudRunRegion: us-east1-b }')],
   ['is not the id of a project', textOf('{ googleProject: my-project/../other }')],
   ['without its project', textOf("{ googleProject: my-project, cloudSql: 'my-project:us-central1:orders' }")],
   ['remove /api/v1', textOf("{ prometheus: 'http://a/api/v1/query' }")],
@@ -87,13 +96,34 @@ it('fills in variables, leaves secrets to the nodes, and masks credentials', () 
 });
 
 it.each([
-  [prometheus, undefined, 75_000],
+  [prometheus, undefined, 105_000],
   ['{ googleProject: my-project, cloudRun: shop }', 'cloudRun.cpu: { query: up }', 180_000],
   ['{ googleProject: my-project, cloudRun: shop, cloudSql: orders }', null, 225_000],
   ['{ googleProject: my-project, cloudRun: shop }', undefined, 300_000],
   ['{ googleProject: my-project, delay: 10s }', undefined, 10_000],
 ])('waits as long as %s needs', (monitoring, metrics, delayMs) => {
   expect(planOf(textOf(monitoring, metrics)).monitoring!.delayMs).toBe(delayMs);
+});
+
+it('leaves the secrets in headers to the nodes, and masks the other values', () => {
+  const headers = "{ X-Scope-OrgID: 007, X-Team: 'blue-${job}', X-Key: '${secret.key}/${env.PART}' }";
+  const text = `${textOf(`{ prometheus: 'http://a', headers: ${headers} }`)}\nvariables: { job: shop }`;
+  const plan = planOf(text);
+  expect(plan.monitoring!.headers!.map(({ value }) => value)).toEqual([
+    '007',
+    'blue-shop',
+    '${secret.key}/${env.PART}',
+  ]);
+  expect(secretsIn(plan)).toEqual(['secret.key', 'env.PART']);
+  expect(fromStoredPlan(planShape.parse(toStoredPlan(plan)))).toEqual(plan);
+  expect(maskPlan(text)).not.toMatch(/007|blue/);
+});
+
+it('selects the region of Cloud Run, and none of Cloud SQL', () => {
+  const keys = '{ googleProject: my-project, cloudRun: shop, cloudRunRegion: us-east1, cloudSql: orders }';
+  const { queries } = planOf(textOf(keys, null)).monitoring!;
+  const inRegion = queries.filter(({ query }) => query.includes('location="us-east1"'));
+  expect(inRegion.map(({ name }) => name.split('.')[0])).toEqual(Array(4).fill('cloudRun'));
 });
 
 it('lets a plan replace one query of a preset', () => {

@@ -24,6 +24,7 @@ const addresses = [
   'config.traceUrl',
   ...['prometheus', 'auth.user', 'auth.password', 'auth.token'].map((key) => `monitoring.${key}`),
 ];
+const isAddress = (place: string): boolean => addresses.includes(place) || place.startsWith('monitoring.headers.');
 const fixedTexts = [...addresses, 'config.resolveTargetAddr', 'thresholds.expect', 'thresholds.region'];
 const fixedPlaces = /\.request\.resources\.hosts$|^monitoring\.|^metrics\..*\.query$/;
 /** The fields in which 0 turns a scenario or a region off. */
@@ -99,17 +100,15 @@ export class FigureFiller {
     const isPause = /\.(?:thinkTime|pacing)$/.test(place);
     const mayChange = isPause && names.some((name) => this.#changing.has(name));
     const isFixed = (isFigure(field) || fixedTexts.includes(place) || fixedPlaces.test(place)) && !mayChange;
-    const computed = isFixed ? this.#constants.render(text, addresses.includes(place)) : null;
+    const computed = isFixed ? this.#constants.render(text, isAddress(place)) : null;
     const isForRun = computed === null || (isPause && !computed.ok && computed.needsRun === true);
     for (const name of names) (isForRun ? this.usedInRun : this.usedBeforeRun).add(name);
     if (isForRun) return text;
-    if (computed.ok && !typesOf(field).includes('integer') && !addresses.includes(place))
-      this.#noteRemainder(text, path);
+    if (computed.ok && !typesOf(field).includes('integer') && !isAddress(place)) this.#noteRemainder(text, path);
     if (computed.ok && computed.value.text === '0' && turnsOff.test(place)) this.#refuseRoundedZero(text, field, path);
     if (computed.ok && holdsContainer(computed.value)) return JSON.parse(computed.value.text);
     if (computed.ok) return asTypeOf(field, computed.value.text);
-    const ofMachine =
-      addresses.includes(place) && computed.needsRun ? ' (${env.TARGET} reads an environment variable)' : '';
+    const ofMachine = isAddress(place) && computed.needsRun ? ' (${env.TARGET} reads an environment variable)' : '';
     this.violations.push({ path, message: computed.message + ofMachine });
     return text;
   }

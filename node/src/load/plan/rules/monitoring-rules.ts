@@ -1,4 +1,5 @@
 import { keysIn, type PlanDraft, type ThresholdDraft } from '../draft/draft.ts';
+import { headerViolations } from '../kinds/request/rules.ts';
 import { presetKeys, presetMetrics } from '../monitoring.ts';
 import { atKey, missing, type Path, type Violation } from '../problems.ts';
 
@@ -26,7 +27,19 @@ export function monitoringViolations(plan: PlanDraft): readonly Violation[] {
     const isGauge = (metric.type ?? 'gauge') === 'gauge';
     return isGauge ? [] : [atKey([...path, 'type'], 'must be gauge for a metric with a query; remove it')];
   });
-  return [...ofMetrics, ...sourceViolations(plan)];
+  return [...ofMetrics, ...sourceViolations(plan), ...keyViolations(plan)];
+}
+
+function keyViolations({ monitoring }: PlanDraft): readonly Violation[] {
+  const path = ['monitoring', 'headers'];
+  const headers = Object.entries(monitoring?.headers ?? {});
+  const doubled = headers.filter(([name]) => monitoring?.auth !== undefined && name.toLowerCase() === 'authorization');
+  const isRegionAlone = monitoring?.cloudRunRegion !== undefined && monitoring.cloudRun === undefined;
+  return [
+    ...headerViolations(headers, path),
+    ...doubled.map(([name]) => atKey([...path, name], 'cannot be combined with auth; remove one of them')),
+    ...(isRegionAlone ? [atKey(['monitoring', 'cloudRunRegion'], 'has no effect without "cloudRun"; remove it')] : []),
+  ];
 }
 
 function sourceViolations(plan: PlanDraft): readonly Violation[] {
@@ -44,7 +57,7 @@ function sourceViolations(plan: PlanDraft): readonly Violation[] {
       ? keysIn(monitoring, presetKeys).map((key) =>
           atKey(['monitoring', key], 'needs "googleProject" in place of "prometheus"'),
         )
-      : keysIn(monitoring, ['auth']).map((key) =>
+      : keysIn(monitoring, ['auth', 'headers']).map((key) =>
           atKey(['monitoring', key], "has no effect, because Google gets the machine's own credentials; remove it"),
         );
   const isUsed = [...presetMetricsIn(plan), ...Object.keys(plan.metrics ?? {})].some((name) => isQueried(plan, name));

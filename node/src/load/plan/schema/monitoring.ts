@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isProjectId } from '../../../lib/google-project.ts';
-import { textOf } from '../build/values.ts';
+import { pairs, textOf } from '../build/values.ts';
 import {
   googleDelayMs,
   type Monitoring,
@@ -49,6 +49,15 @@ export const monitoringSchema = z
           : serverUrlProblem(text, 'prometheus', 'http://prometheus:9090'),
     ).optional(),
     auth: auth.optional(),
+    headers: z
+      .record(z.string(), scalarText('The value.'))
+      .meta({
+        title: 'a mapping of header names to values',
+        description:
+          'Sent only to `prometheus`, such as `X-Scope-OrgID` for a tenant. A value may contain `${env.NAME}` or `${secret.NAME}`.',
+        mask: 'header',
+      })
+      .optional(),
     googleProject: checkedText(
       {
         title: 'the id of a project',
@@ -58,9 +67,17 @@ export const monitoringSchema = z
       (text) => (isProjectId(text) ? null : 'is not the id of a project; write, for example, "my-project"'),
     ).optional(),
     cloudRun: resourceName('Adds the instances, cold starts, CPU and memory of this Cloud Run service.').optional(),
+    cloudRunRegion: checkedText(
+      {
+        title: 'a region such as "europe-west1"',
+        description: 'The region of `cloudRun`. Default: the services of that name in all regions together.',
+        mask: 'prose',
+      },
+      (text) => (/^[a-z]+-[a-z]+\d+$/.test(text) ? null : 'is not a region; write, for example, "europe-west1"'),
+    ).optional(),
     cloudSql: resourceName('Adds the CPU, memory and connections of this Cloud SQL instance.').optional(),
     delay: duration(
-      'How long to wait after the load for the last values. Default: at most 75s for `prometheus`; for Google, 3m with `cloudRun`, 3m45s with `cloudSql`, and 5m with a `query`.',
+      'How long to wait after the load for the last values. Default: at most 1m45s for `prometheus`; for Google, 3m with `cloudRun`, 3m45s with `cloudSql`, and 5m with a `query`.',
       { minMs: 1_000, maxMs: monitoringLimits.delayMs },
     ).optional(),
   })
@@ -90,7 +107,7 @@ function buildMonitoring(
 ): Monitoring {
   const { prometheus, googleProject, delay } = input;
   const keys = presetKeys.filter((key) => input[key] !== undefined);
-  const ofPresets = keys.flatMap((key) => presetQueries(key, googleProject!, input[key]!));
+  const ofPresets = keys.flatMap((key) => presetQueries(key, googleProject!, input[key]!, input.cloudRunRegion));
   const written = Object.entries(metrics).flatMap(([name, { query }]) => (query ? { name, query: query.trim() } : []));
   const own = written.filter(({ name }) => !ofPresets.some((each) => each.name === name));
   const overridden = ofPresets.map((each) => ({ ...each, ...written.find(({ name }) => name === each.name) }));
@@ -102,6 +119,7 @@ function buildMonitoring(
   return {
     ...(prometheus === undefined ? { googleProject: googleProject! } : { prometheus: prometheus.trim() }),
     ...(input.auth && { auth: Object.fromEntries(credentials) as NonNullable<Monitoring['auth']> }),
+    ...(input.headers && { headers: pairs(input.headers, ['monitoring', 'headers'], document) }),
     delayMs: delay ?? (prometheus === undefined ? ofGoogle : prometheusDelayMs),
     queries: [...own, ...overridden],
   };

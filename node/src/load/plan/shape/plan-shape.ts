@@ -205,7 +205,7 @@ export const planShape = z.strictObject({
   /** Where some of the `metrics` come from. It has either `prometheus` or `googleProject`. */
   monitoring: z
     .strictObject({
-      /** Like `baseUrl`, this and `auth` may contain secrets such as `${env.NAME}`. */
+      /** Like `baseUrl`, this, `auth` and `headers` may contain secrets such as `${env.NAME}`. */
       prometheus: z.string().exactOptional(),
       auth: z
         .discriminatedUnion('type', [
@@ -213,6 +213,7 @@ export const planShape = z.strictObject({
           z.strictObject({ type: z.literal('bearer'), token: z.string() }),
         ])
         .exactOptional(),
+      headers: nameValues.exactOptional(),
       googleProject: z.string().exactOptional(),
       /** The longest wait after the load. */
       delayMs: z.number(),

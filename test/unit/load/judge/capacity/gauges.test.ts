@@ -14,7 +14,7 @@ import {
 import { runAgainst } from '../../generator/simulated-site.ts';
 import { planWith, searchAgainst, siteOf, step } from './simulated-search.ts';
 
-const planOf = (delay = '90s'): Record<string, string> => ({
+const planOf = (delay = '120s'): Record<string, string> => ({
   monitoring: `{ prometheus: 'http://127.0.0.1:9', delay: ${delay} }`,
   metrics: '{ cpu: { query: "rate(cpu[6s])" }, status: { type: gauge } }',
   scenarios: `[{ name: shop, steps: [${step('search', ', record: { status: response.status }')}] }]`,
@@ -64,7 +64,7 @@ it('refuses runs that are no longer than the window of a judged query', async ()
 
 it('waits for a source whose values come late if a threshold needs them', async () => {
   const read = (plan: Plan, endMs: number): Reading[] => [cpuOf(plan, endMs)];
-  const capacity = await searchAgainst(quick, { min: 20, max: 20, plan: planOf('91s'), read });
+  const capacity = await searchAgainst(quick, { min: 20, max: 20, plan: planOf('3m'), read });
   expect(capacity).toMatchObject({
     outcome: 'none',
     limit: { reason: expect.stringMatching(/^cpu max < 0.8/) as string },
@@ -73,14 +73,14 @@ it('waits for a source whose values come late if a threshold needs them', async 
 
 it('runs without such a source if no threshold needs it, and says so', async () => {
   const read = (): never => expect.unreachable('no run has monitoring');
-  const plan = { ...planOf('91s'), thresholds: '[{ metric: responseTime, expect: p95 < 9s }]' };
+  const plan = { ...planOf('3m'), thresholds: '[{ metric: responseTime, expect: p95 < 9s }]' };
   const capacity = await searchAgainst(quick, { min: 20, max: 20, plan, read });
   expect(capacity).toMatchObject({
     outcome: 'max',
-    skippedMonitoring: { delayMs: 91_000 },
+    skippedMonitoring: { delayMs: 180_000 },
     held: { gauges: [{ name: 'status' }] },
   });
-  for (const text of mediaOf(capacity)) expect(text).toMatch(/wait up to 91 s/);
+  for (const text of mediaOf(capacity)) expect(text).toMatch(/wait up to 3 min/);
 });
 
 it.for([
