@@ -114,6 +114,8 @@ export class CloudMonitoring {
       return [400, JSON.stringify({ status: 'error', errorType: 'bad_data', error })];
     }
     await (this.#written = this.#written.then(() => this.#writeVisible()));
+    // The Prometheus behind this has the machine's clock, and a test may have another.
+    if (!parameters.has('time')) parameters.set('time', String(this.unixMs() / 1_000));
     const response = await fetch(`${this.#url}${path}?${parameters.toString()}`);
     return [response.status, await response.text()];
   }

@@ -63,7 +63,7 @@ export interface NodeRuntimeOptions
   readonly newDigestKey: () => string;
   readonly outputs?: readonly Output[];
   /** Required only for plans with `monitoring`. */
-  readonly monitoring?: { readonly monitor: Monitor; readonly readSecrets: ReadSecrets };
+  readonly monitoring?: { readonly monitor: Pick<Monitor, keyof Monitor>; readonly readSecrets: ReadSecrets };
 }
 
 /** Creates and connects the agent, the coordinator and the run service of a node. */
@@ -159,6 +159,7 @@ function monitorOfRuns(
   return {
     googleProjects: monitor.googleProjects,
     check: (run, ...rest) => monitor.check(monitored(run), ...rest),
+    sourceOffsetMs: (run, ...rest) => monitor.sourceOffsetMs(monitored(run), ...rest),
     read: (run, ...rest) => monitor.read(monitored(run), ...rest),
   };
 }

@@ -12,7 +12,11 @@ import { isOver } from '../../../node/src/cluster/state/reducer/transitions.ts';
 import type { BrakeMessage } from '../../../node/src/cluster/state/agent-messages.ts';
 import { sleepUntil } from '../../../node/src/lib/clock.ts';
 import type { Log } from '../../../node/src/lib/log.ts';
-import { createNodeRuntime, type NodeRuntime } from '../../../node/src/cluster/node-runtime.ts';
+import {
+  createNodeRuntime,
+  type NodeRuntime,
+  type NodeRuntimeOptions,
+} from '../../../node/src/cluster/node-runtime.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import type { FakeConsensus } from './fake-consensus.ts';
 import { FakeGenerators, Witness, type SimulatedTarget } from './fake-generators.ts';
@@ -71,6 +75,12 @@ export class SimulatedCluster {
   writeMs = 10;
   readonly fullDisks = new Set<string>();
   wallClockErrorMs = 0;
+  /** What the wall clock of a node has beyond that. */
+  readonly wallClockErrorsMs = new Map<string, number>();
+  /** Reads the target's metrics for the node that has these clocks. */
+  monitorOf:
+    | ((clock: MachineClock, unixMs: () => number) => NonNullable<NodeRuntimeOptions['monitoring']>['monitor'])
+    | null = null;
   provideFiles: ProvideFiles = () => Promise.reject(new Error('these plans have no large files'));
   /** Replaces the fake generators of the node that has this clock. */
   realGenerators: ((clock: MachineClock) => CreateGenerators) | null = null;
@@ -96,7 +106,18 @@ export class SimulatedCluster {
     const consensus = this.cluster.boot(id, session, clock);
     const self = { node: id, session, region: consensus.identity.region };
     const log = this.#logOf(id);
+    const unixMs = (): number => this.world.nowMs + this.wallClockErrorMs + (this.wallClockErrorsMs.get(id) ?? 0);
+    const monitor = (): ReturnType<NonNullable<typeof this.monitorOf>> => this.monitorOf!(clock, unixMs);
     const runtime = createNodeRuntime({
+      monitoring: {
+        monitor: {
+          googleProjects: [],
+          check: (...given) => monitor().check(...given),
+          sourceOffsetMs: (...given) => monitor().sourceOffsetMs(...given),
+          read: (...given) => monitor().read(...given),
+        },
+        readSecrets: () => Promise.resolve({}),
+      },
       provideFiles: (...given) => this.provideFiles(...given),
       checkPlan: (text, name, files) =>
         this.notSetUp.has(id)
@@ -126,7 +147,7 @@ export class SimulatedCluster {
       warmUp: () => (this.cold.has(id) ? new Promise(() => undefined) : Promise.resolve()),
       settings: { configTimeoutMs: 6_000, electionTimeoutMaxMs: () => this.#electionTimeoutMaxMs },
       clock,
-      unixMs: () => this.world.nowMs + this.wallClockErrorMs,
+      unixMs,
       resumeWithinMs: this.#resumeWithinMs,
       savesAtShutdown: this.#savesAtShutdown,
       newDigestKey: () => `key of ${id}`,

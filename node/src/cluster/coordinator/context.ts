@@ -55,6 +55,7 @@ export interface LeaderContext {
   readonly monitor?: {
     readonly googleProjects?: readonly string[];
     check(run: Run, warn: (text: string) => void, signal: AbortSignal): ReturnType<Monitor['check']>;
+    sourceOffsetMs(run: Run, signal: AbortSignal): ReturnType<Monitor['sourceOffsetMs']>;
     read(run: Run, time: Parameters<Monitor['read']>[1], stop: AbortSignal): ReturnType<Monitor['read']>;
   };
   /** Gives the passed values of a run to this node and to the peers. Rejects with BUSY if no peer confirms them. */

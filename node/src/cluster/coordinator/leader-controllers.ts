@@ -54,7 +54,7 @@ export class LeaderControllers {
       prepare: new PrepareController(context),
       monitoring,
       hooks: onceChecked(hooks),
-      start: onceChecked(new StartController(context, whyNotFiring)),
+      start: onceChecked(new StartController(context, whyNotFiring, monitoring)),
       handOver: new HandOverController(context, this.collector),
       horizon: new HorizonController(context, whyNotFiring),
       visits: new VisitController(context),

@@ -145,6 +145,7 @@ export const command = z.discriminatedUnion('kind', [
     runId,
     start: z.strictObject({ leader: z.string().min(1), term, leaderMs: z.number() }),
     startedAtUnixMs: z.number(),
+    sourceStartUnixMs: z.number().exactOptional(),
     slots,
     horizonMs: runMs,
   }),

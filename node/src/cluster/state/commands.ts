@@ -81,6 +81,7 @@ export type CommandBody =
       readonly runId: string;
       readonly start: StartInstant;
       readonly startedAtUnixMs: number;
+      readonly sourceStartUnixMs?: number;
       readonly slots: readonly string[];
       readonly horizonMs: number;
     }

@@ -110,6 +110,8 @@ export interface Run extends TimeSeries {
   /** Wall-clock times serve only as labels; nothing is computed from them. */
   readonly submittedAtUnixMs: number;
   readonly startedAtUnixMs: number | null;
+  /** The start by the clock of the source of the plan's `monitoring`, if that has told its time. */
+  readonly sourceStartUnixMs?: number;
   readonly phase: RunPhase;
   /** The agents that must acknowledge the run before it starts. */
   readonly expected: readonly AgentRef[];

@@ -112,7 +112,7 @@ class StandaloneRun implements RunControls {
   }
 
   async toEnd(output: RunOutput): Promise<RunReport> {
-    const { signal } = this.#options;
+    const { plan, signal } = this.#options;
     const generators = this.#load.open(output, (connections) => {
       this.#openedConnections = connections;
       this.#showProgress();
@@ -133,6 +133,8 @@ class StandaloneRun implements RunControls {
         throw new TuttiError('GENERATOR_FAILED', message);
       }
       const failure = await this.#runHook(generators, 'setup');
+      const isMonitored = failure === null && plan.monitoring !== undefined;
+      const offsetMs = isMonitored ? await this.#monitor.sourceOffsetMs(this.#monitored, signal) : undefined;
       if (failure !== null || this.#isStopped) {
         if (failure === null) await this.#runHook(generators, 'teardown');
         return this.abort(failure === null || this.#isStopped ? 'stopped' : setupFailure(failure));
@@ -142,7 +144,7 @@ class StandaloneRun implements RunControls {
       this.#saveFrom(startMs);
       await this.#load.ended();
       await this.#runHook(generators, 'teardown');
-      await this.#readMetrics(startMs);
+      await this.#readMetrics(startMs, offsetMs);
       this.#load.status = { ...this.#load.status, state: 'finished' };
       this.#showProgress();
       return this.report();
@@ -179,12 +181,13 @@ class StandaloneRun implements RunControls {
     throw new TuttiError('NOT_SET_UP', refusal);
   }
 
-  async #readMetrics(startMs: number): Promise<void> {
+  async #readMetrics(startMs: number, sourceOffsetMs: number | undefined): Promise<void> {
     const { plan, signal } = this.#options;
     if (plan.monitoring === undefined) return;
     const { ended, endMs: durationMs } = this.#load.status;
     this.#metricsDueMs = startMs + durationMs + plan.monitoring.delayMs;
-    const time = { startUnixMs: this.#result.startedAtUnixMs!, durationMs };
+    const sourceStartUnixMs = sourceOffsetMs === undefined ? undefined : startMs + sourceOffsetMs;
+    const time = { startUnixMs: this.#result.startedAtUnixMs!, sourceStartUnixMs, startMs, durationMs };
     const stop = ended === 'stopped' ? AbortSignal.abort() : signal;
     this.#result.readings = await this.#monitor.read(this.#monitored, time, stop);
     this.#metricsDueMs = null;

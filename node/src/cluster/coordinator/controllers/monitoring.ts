@@ -19,6 +19,7 @@ export class MonitoringController implements Controller {
   readonly #context: LeaderContext;
   readonly #onAnswer: () => void;
   #check: Asked<{ readonly refusal: string | null }> | undefined;
+  #time: Asked<{ readonly offsetMs: number | undefined }> | undefined;
   #read: Asked<readonly Reading[]> | undefined;
 
   constructor(context: LeaderContext, onAnswer: () => void) {
@@ -44,14 +45,29 @@ export class MonitoringController implements Controller {
     await propose({ kind: 'abortRun', runId: run.id, reason });
   }
 
+  /** Returns what to add to this node's clock to get the time of the source, or null while that is awaited. */
+  sourceClockOf(run: Run): { readonly offsetMs?: number | undefined } | null {
+    if (run.plan.monitoring === undefined) return {};
+    const { monitor } = this.#context;
+    if (this.#time?.runId !== run.id)
+      this.#time = this.#ask(run, async (signal) => ({ offsetMs: await monitor!.sourceOffsetMs(run, signal) }));
+    return this.#time.outcome ?? null;
+  }
+
   /** Returns the readings with which a run finishes, or null while they are awaited. The first call begins the wait. */
   readingsOf(run: Run): { readonly readings?: readonly Reading[] } | null {
     const { monitoring } = run.plan;
     if (monitoring === undefined) return {};
-    const { brakeOf, log, monitor } = this.#context;
+    const { brakeOf, clock, log, monitor } = this.#context;
     if (this.#read?.runId !== run.id) {
+      const runMs = this.#context.runMs(run.id);
       log.info({ run: run.id, delayMs: monitoring.delayMs }, "waiting for the target's metrics");
-      const time = { startUnixMs: run.startedAtUnixMs!, durationMs: runEndMs(run) };
+      const time = {
+        startUnixMs: run.startedAtUnixMs!,
+        sourceStartUnixMs: run.sourceStartUnixMs,
+        startMs: runMs === null ? undefined : clock.nowMs() - runMs,
+        durationMs: runEndMs(run),
+      };
       this.#read = this.#ask(run, (signal) => monitor!.read(run, time, signal));
     }
     if (isStopped(run.phase) || brakeOf(run.id) !== null) this.#read.stop.abort();
@@ -61,6 +77,7 @@ export class MonitoringController implements Controller {
   /** Ends the requests that are under way. Call it when the run or the term is over. */
   close(): void {
     this.#check?.stop.abort();
+    this.#time?.stop.abort();
     this.#read?.stop.abort();
   }
 

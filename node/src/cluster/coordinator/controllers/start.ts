@@ -7,17 +7,24 @@ import type { Run } from '../../state/state.ts';
 import { maxAgents, readyAgents, type Controller, type LeaderContext } from '../context.ts';
 import { goneAfterMs, startLeadMs } from '../timings.ts';
 import type { WhyNotFiring } from './interval-collector.ts';
+import type { MonitoringController } from './monitoring.ts';
 
 /** Schedules the start once all agents are ready, and marks the run as running when that time comes. */
 export class StartController implements Controller {
   readonly #context: LeaderContext;
   readonly #whyNotFiring: (key: string) => WhyNotFiring | null;
+  readonly #monitoring: Pick<MonitoringController, 'sourceClockOf'>;
   /** The run that lacks an agent without which it cannot start, and since when. */
   #waiting = { runId: '', sinceMs: 0 };
   /** The run that this leader has taken over from an earlier one, and when. */
   readonly #inherited: { readonly runId: string | undefined; readonly atMs: number };
 
-  constructor(context: LeaderContext, whyNotFiring: (key: string) => WhyNotFiring | null) {
+  constructor(
+    context: LeaderContext,
+    whyNotFiring: (key: string) => WhyNotFiring | null,
+    monitoring: Pick<MonitoringController, 'sourceClockOf'>,
+  ) {
+    this.#monitoring = monitoring;
     this.#whyNotFiring = whyNotFiring;
     this.#context = context;
     this.#inherited = { runId: context.state().run?.id, atMs: context.clock.nowMs() };
@@ -48,12 +55,16 @@ export class StartController implements Controller {
     const covered = new Set(slots.map((key) => agentOfKey(run, key).region));
     const regions = regionsNamedIn(run.plan).filter((name) => !covered.has(name));
     if (slots.length === 0 || regions.length > 0) return this.#waitForAgents(run, regions);
+    const source = this.#monitoring.sourceClockOf(run);
+    if (source === null) return;
+    const leaderMs = clock.nowMs() + leadMs;
     log.info({ run: run.id, inMs: leadMs, nodes: slots.length }, 'scheduling the start of the run');
     await propose({
       kind: 'scheduleStart',
       runId: run.id,
-      start: { leader: self.node, term, leaderMs: clock.nowMs() + leadMs },
+      start: { leader: self.node, term, leaderMs },
       startedAtUnixMs: Math.round(unixMs() + leadMs),
+      ...(source.offsetMs !== undefined && { sourceStartUnixMs: Math.round(leaderMs + source.offsetMs) }),
       slots,
       horizonMs: Math.min(run.plan.durationMs, horizonLengthMs),
     });

@@ -15,7 +15,7 @@ import type { StripeTable } from '../../../load/schedule/types.ts';
 const maxStandstills = 1_000;
 
 export function scheduleStart(run: Run, command: CommandOf<'scheduleStart'>): RunOrRefusal {
-  const { start, startedAtUnixMs, slots, horizonMs } = command;
+  const { start, startedAtUnixMs, sourceStartUnixMs, slots, horizonMs } = command;
   // The start is a time on the clock of the leader of that term, so it means nothing in another term.
   if (start.term !== command.term)
     return `the start is from term ${start.term}, but the command is from term ${command.term}`;
@@ -25,7 +25,14 @@ export function scheduleStart(run: Run, command: CommandOf<'scheduleStart'>): Ru
   const tables = [tableOf(run, 0, slots)];
   // From here on, a load with `afterScenario` waits for its start, instead of having an estimate of it.
   const plan = hasChains(run.plan) ? planWithChanges(run.plan, tables) : run.plan;
-  return { ...next, plan, startedAtUnixMs, tables, horizonMs };
+  return {
+    ...next,
+    plan,
+    startedAtUnixMs,
+    ...(sourceStartUnixMs !== undefined && { sourceStartUnixMs }),
+    tables,
+    horizonMs,
+  };
 }
 
 /**

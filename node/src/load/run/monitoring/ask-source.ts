@@ -1,12 +1,13 @@
 import { type Clock, waitUntil } from '../../../lib/clock.ts';
-import { formatRunTime } from '../../../lib/text/format-number.ts';
 import { unlessAborted } from '../../../lib/async/deferred.ts';
+import { TuttiError } from '../../../lib/errors.ts';
 import type { Reading } from '../../measure/metrics/readings.ts';
 import type { MetricQuery, Monitoring } from '../../plan/monitoring.ts';
 import { noSeriesAdvice, withZeros } from './place-samples.ts';
 import { partsOf } from './promql.ts';
-import { type MetricSource, QueryFailure, serverTimeMs } from './query-range.ts';
+import { hurried, type MetricSource, QueryFailure } from './query-range.ts';
 import { askFor, readMetric } from './read-metric.ts';
+import { type MeasuredTime, sourceOffsetMs, TimeOfLoad } from './time-of-load.ts';
 
 // When to ask a source, and for how long to keep asking: once before the load, and after it until its end has arrived.
 
@@ -17,11 +18,6 @@ export interface Asking {
   readonly unixMs: () => number;
   /** Until this time of the clock, Google may refuse a role because it is new. */
   readonly roleDueMs: number;
-}
-
-export interface MeasuredTime {
-  readonly startUnixMs: number;
-  readonly durationMs: number;
 }
 
 const isGoogle = ({ monitoring }: Asking): boolean => monitoring.googleProject !== undefined;
@@ -85,94 +81,109 @@ export async function checkQueries(asking: Asking, warn: (text: string) => void,
   }
 }
 
+/** Returns what to add to the clock to get the time of the source, if it tells. Rejects with a `QueryFailure`. */
+export const askTime = (asking: Asking, signal: AbortSignal): Promise<number | undefined> =>
+  patiently({ ...asking, roleDueMs: 0 }, () => sourceOffsetMs(asking, signal), signal);
+
 /** Prometheus refuses more than 11,000 steps. */
 const maxSteps = 10_000;
+/** The time for the last requests. Each gets half of what is left, so one that hangs leaves time for the next. */
+const afterDelayMs = 30_000;
 /** A stop should not take long, but the charts of a long run are worth a moment. */
-const afterStopMs = 2_000;
-/** Clocks that differ by less are close enough for a timeline of seconds. */
-const maxSkewMs = 2_000;
+const afterStopMs = 4_000;
+/** A source that fails just when the delay is over gets a few more attempts. */
+const lastAttemptsMs = 3_000;
+
+/** What one attempt has found out about a metric. */
+interface Attempt {
+  readonly reading: Reading;
+  /** Whether the values are those of the load, and not a failure. */
+  readonly isAnswered: boolean;
+  /** Until how long after the delay another attempt is worthwhile, or null if none is. */
+  readonly againWithinMs: number | null;
+}
 
 /**
  * Waits until the source has the end of the run, or its delay is over, and returns a reading for each query. A failure
- * of the source is part of the reading. After a `stop`, it returns what has arrived, and all readings are `missing`.
+ * of the source is part of the reading. After a `stop`, it returns what has arrived, and open readings are `missing`.
  */
 export async function readQueries(asking: Asking, run: MeasuredTime, stop: AbortSignal): Promise<readonly Reading[]> {
-  const { clock, monitoring, unixMs } = asking;
-  const dueMs =
-    clock.nowMs() + Math.min(monitoring.delayMs, run.startUnixMs + run.durationMs + monitoring.delayMs - unixMs());
+  const { clock, monitoring } = asking;
+  const time = new TimeOfLoad(asking, run);
+  const dueMs = Math.max(clock.nowMs(), Math.min(clock.nowMs(), time.endMs) + monitoring.delayMs);
   // Google shows its series one by one, so a sample from after the load does not prove that all have arrived.
   if (isGoogle(asking)) await waitUntil(clock, dueMs, stop);
-  const readings = new Map<string, Reading>();
-  /** The metrics that the source has answered, unlike those that it has refused. */
-  const answered = new Set<string>();
-  const skewMs = stop.aborted || isGoogle(asking) ? 0 : await skewOf(asking, stop);
 
-  /** Returns the queries to ask again. */
-  const readEach = async (queries: readonly MetricQuery[], signal: AbortSignal): Promise<readonly MetricQuery[]> => {
-    const open: MetricQuery[] = [];
-    let outage: QueryFailure | undefined;
-    for (const query of queries) {
-      const { name } = query;
-      try {
-        // A source that is down need not be waited for once more for each metric.
-        if (outage) throw outage;
-        const request = (): ReturnType<typeof readMetric> =>
-          readMetric(asking.source, query, timesOf(asking, run, skewMs), signal);
-        const { isWhole, ...reading } = await patiently(asking, request, signal, { patientUntilMs: dueMs });
-        readings.set(name, reading);
-        answered.add(name);
-        if (!isWhole) open.push(query);
-      } catch (error) {
-        if (!(error instanceof QueryFailure)) throw error;
-        if (error.kind === 'transient') outage = error;
-        readings.set(name, { series: [], ...readings.get(name), name, missing: error.message });
-        answered.delete(name);
-        if (signal.aborted) open.push(query);
-      }
+  const isStopped = (): boolean => stop.aborted;
+  const follow = async (query: MetricQuery): Promise<Attempt> => {
+    let last: Attempt | undefined;
+    while (!isStopped()) {
+      const beganMs = clock.nowMs();
+      last = await attempt(endingAt(asking, dueMs + afterDelayMs), query, time, stop, last);
+      if (isStopped()) break;
+      // An answer may be as old as its request, but a failure is as new as its end.
+      const knownMs = last.isAnswered ? beganMs : clock.nowMs();
+      if (last.againWithinMs === null || knownMs >= dueMs + last.againWithinMs) return last;
+      // Large answers are asked for less often.
+      const pauseMs = last.isAnswered ? Math.max(1_000, 5 * (clock.nowMs() - beganMs)) : retryEveryMs.transient;
+      await waitUntil(clock, Math.min(dueMs + last.againWithinMs, clock.nowMs() + pauseMs), stop);
     }
-    return open;
+    const never = new AbortController().signal;
+    last = await attempt(endingAt(asking, clock.nowMs() + afterStopMs), query, time, never, last);
+    return { ...last, reading: { ...last.reading, missing: interrupted().message }, isAnswered: false };
   };
-
-  let open = monitoring.queries;
-  for (let isLast = false; open.length > 0 && !isLast && !stop.aborted;) {
-    const beganMs = clock.nowMs();
-    isLast = beganMs >= dueMs;
-    open = await readEach(open, stop);
-    // Large answers are asked for less often.
-    const pauseMs = Math.max(1_000, 5 * (clock.nowMs() - beganMs));
-    if (open.length > 0) await waitUntil(clock, Math.min(dueMs, clock.nowMs() + pauseMs), stop);
-  }
-  if (stop.aborted) {
-    const late = new AbortController();
-    const cancel = clock.at(clock.nowMs() + afterStopMs, () => late.abort());
-    await readEach(open, late.signal).finally(cancel);
-    for (const { name } of open) readings.set(name, { ...readings.get(name)!, missing: interrupted().message });
-  }
-  const skewNote = `the clock of the source was ${formatRunTime(Math.abs(skewMs))} ${skewMs > 0 ? 'ahead' : 'behind'}, and its times are corrected`;
-  return monitoring.queries.map(({ name, zeroWith }) => {
-    const reading = readings.get(name)!;
-    if (zeroWith !== undefined && answered.has(name)) return withZeros(reading, readings.get(zeroWith)!);
-    return skewMs === 0 ? reading : { ...reading, notes: [...(reading.notes ?? []), skewNote] };
+  // No metric waits for another, whose query may hang.
+  const attempts = await Promise.all(monitoring.queries.map(follow));
+  return monitoring.queries.map(({ zeroWith }, at) => {
+    const { reading, isAnswered } = attempts[at]!;
+    const other = attempts.find((each) => each.reading.name === zeroWith);
+    return other !== undefined && isAnswered ? withZeros(reading, other.reading) : reading;
   });
 }
 
-function timesOf(asking: Asking, run: MeasuredTime, skewMs: number): Parameters<typeof readMetric>[2] {
+/** Never rejects. A failure keeps the values of the `earlier` attempt for the charts. */
+async function attempt(
+  asking: Asking,
+  query: MetricQuery,
+  time: TimeOfLoad,
+  signal: AbortSignal,
+  earlier: Attempt | undefined,
+): Promise<Attempt> {
+  const { name } = query;
+  try {
+    const { isWhole, ...reading } = await readMetric(asking.source, query, timesOf(asking, time), signal);
+    // Only a check after the values shows that no clock was set before they were read.
+    const { missing, notes, isSettled } = await time.check(asking.source, signal);
+    if (missing !== undefined)
+      return { reading: { name, series: [], missing }, isAnswered: false, againWithinMs: isSettled ? null : 0 };
+    return {
+      reading: notes.length === 0 ? reading : { ...reading, notes: [...(reading.notes ?? []), ...notes] },
+      isAnswered: true,
+      againWithinMs: isWhole && isSettled ? null : 0,
+    };
+  } catch (error) {
+    const missing = error instanceof Error ? error.message : TuttiError.from(error).message;
+    const kind = error instanceof QueryFailure ? error.kind : 'final';
+    const isNewRole = kind === 'forbidden' && isGoogle(asking) && asking.clock.nowMs() < asking.roleDueMs;
+    return {
+      reading: { series: [], ...earlier?.reading, name, missing },
+      isAnswered: false,
+      againWithinMs: kind === 'transient' || isNewRole ? lastAttemptsMs : null,
+    };
+  }
+}
+
+/** Lets no request take more than half of the time that is left until `endMs`. */
+const endingAt = (asking: Asking, endMs: number): Asking => ({
+  ...asking,
+  source: hurried(asking.source, () => Math.max(0, endMs - asking.clock.nowMs()) / 2),
+});
+
+function timesOf(asking: Asking, { startUnixMs, durationMs, nowUnixMs }: TimeOfLoad): Parameters<typeof readMetric>[2] {
   const [minStepMs, sampleMs] = isGoogle(asking) ? [10_000, 60_000] : [1_000, 15_000];
-  const { durationMs } = run;
-  const startUnixMs = run.startUnixMs + skewMs;
   // A node that takes over long after the load needs no more of the time since then.
-  const endMs = Math.min(asking.unixMs() + skewMs, startUnixMs + durationMs + asking.monitoring.delayMs + sampleMs);
+  const endMs = Math.min(nowUnixMs, startUnixMs + durationMs + asking.monitoring.delayMs + sampleMs);
   const stepMs = minStepMs * Math.max(1, Math.ceil((endMs - startUnixMs) / maxSteps / minStepMs));
   const startMs = stepMs * Math.floor(Math.min(startUnixMs, endMs) / stepMs);
   return { startUnixMs, durationMs, sampleMs, isPrometheus: !isGoogle(asking), range: { startMs, endMs, stepMs } };
-}
-
-/** Returns by how much the clock of the source is ahead, or 0 if it is not clearly so, or does not tell. */
-async function skewOf({ source, unixMs }: Asking, signal: AbortSignal): Promise<number> {
-  const beforeMs = unixMs();
-  // The queries that follow meet the same failure, and report it.
-  const serverMs = await unlessAborted(serverTimeMs(source, signal), signal, interrupted).catch(() => null);
-  const afterMs = unixMs();
-  if (serverMs === null || (serverMs > beforeMs - maxSkewMs && serverMs < afterMs + maxSkewMs)) return 0;
-  return Math.round(serverMs - (beforeMs + afterMs) / 2);
 }

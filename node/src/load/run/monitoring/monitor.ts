@@ -3,8 +3,9 @@ import { TuttiError } from '../../../lib/errors.ts';
 import { compacted, type Reading } from '../../measure/metrics/readings.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { SecretValues } from '../../plan/secrets.ts';
-import type { Asking, MeasuredTime } from './ask-source.ts';
+import type { Asking } from './ask-source.ts';
 import type { SourceSettings } from './sources.ts';
+import type { MeasuredTime } from './time-of-load.ts';
 
 /** The settings of a machine that apply to the queries of plans. */
 export interface MonitorSettings extends SourceSettings {
@@ -43,6 +44,16 @@ export class Monitor {
       monitored,
       (asking) => checkQueries(asking, warn, signal).then(() => null),
       (reason) => reason,
+    );
+  }
+
+  /** Returns what to add to the clock to get the time of the source, if it tells. Ask just before the load. */
+  async sourceOffsetMs(monitored: MonitoredPlan, signal: AbortSignal): Promise<number | undefined> {
+    const { askTime } = await import('./ask-source.ts');
+    return this.#asking(
+      monitored,
+      (asking) => askTime(asking, signal),
+      () => undefined,
     );
   }
 

@@ -24,14 +24,24 @@ export class QueryFailure extends Error {
 export interface MetricSource {
   /** Names the server in messages, without its credentials. */
   readonly name: string;
-  /** Sends a GET request for a path below `/api/v1/`, and follows no redirect. Rejects with a `QueryFailure`. */
-  get(path: string, signal: AbortSignal): Promise<{ readonly status: number; readonly body: string }>;
+  /** Gets a path below `/api/v1/`, without redirects. Rejects with a `QueryFailure`, at the latest after `withinMs`. */
+  get(
+    path: string,
+    signal: AbortSignal,
+    withinMs?: number,
+  ): Promise<{ readonly status: number; readonly body: string }>;
   /** What to do about the status 401 or 403. */
   readonly accessRemedy: string;
-  /** Hides the credentials in a text from the server. */
-  mask(text: string): string;
+  /** Hides the credentials in a text from the server. The values of a `label` stay apart, and the same in each answer. */
+  mask(text: string, label?: string): string;
   close(): void;
 }
+
+/** Gives each request at most the time that `limitMs` returns when it begins. */
+export const hurried = (source: MetricSource, limitMs: () => number): MetricSource => ({
+  ...source,
+  get: (path, signal, withinMs = Infinity) => source.get(path, signal, Math.min(withinMs, limitMs())),
+});
 
 /** Unix times. */
 export interface QueryRange {
@@ -56,8 +66,13 @@ const matrix = z.object({
       .nullish(),
   }),
   warnings: z.array(z.string()).nullish(),
+  /** A cluster of VictoriaMetrics says this in place of a warning. */
+  isPartial: z.boolean().nullish(),
 });
-const scalar = z.object({ data: z.object({ result: value }) });
+/** VictoriaMetrics gives a scalar as a series. */
+const instant = z.object({
+  data: z.object({ result: z.union([value, z.tuple([z.object({ value })]).transform(([each]) => each.value)]) }),
+});
 /** Prometheus has a text here, and Google's front end an object. */
 const refusal = z.object({ error: z.union([z.string(), z.object({ message: z.string() })]) });
 
@@ -78,14 +93,17 @@ export async function queryRange(
     const numbers = values.map(
       ([secs, text]) => [Math.round(secs * 1_000), Number(text.replace('Inf', 'Infinity'))] as const,
     );
-    return { labels: metric, values: new Map(numbers) };
+    // Here, because a later step clips labels, and half a secret is not found.
+    const labels = Object.entries(metric).map(([label, text]) => [label, source.mask(text, label)] as const);
+    return { labels: Object.fromEntries(labels), values: new Map(numbers) };
   });
-  return { series, warnings: (answer.warnings ?? []).map((text) => clip(source.mask(text), 300)) };
+  const partial = answer.isPartial ? ['the answer is partial, because a part of the storage is unavailable'] : [];
+  return { series, warnings: [...partial, ...(answer.warnings ?? [])].map((text) => clip(source.mask(text), 300)) };
 }
 
 /** Returns the Unix time of the server, or null if it does not tell. Rejects like `queryRange`. */
 export async function serverTimeMs(source: MetricSource, signal: AbortSignal): Promise<number | null> {
-  const answer = scalar.safeParse(await ask(source, 'query?query=time()', signal)).data;
+  const answer = instant.safeParse(await ask(source, 'query?query=time()', signal)).data;
   return answer === undefined ? null : answer.data.result[0] * 1_000;
 }
 
@@ -93,8 +111,11 @@ async function ask(source: MetricSource, path: string, signal: AbortSignal): Pro
   const { status, body } = await source.get(path, signal);
   const json = orNull(() => JSON.parse(body) as unknown);
   if (status === 200) return json;
-  const { error = '' } = refusal.safeParse([json].flat()[0]).data ?? {};
-  const detail = clip(source.mask(typeof error === 'string' ? error : error.message), 400);
+  // A page of HTML has its reason somewhere among its styles.
+  const plain = json === null && !/^\s*</.test(body) ? body : '';
+  const { error = plain } = refusal.safeParse([json].flat()[0]).data ?? {};
+  const reason = source.mask(typeof error === 'string' ? error : error.message);
+  const detail = clip(reason.replace(/[\s\p{Cc}]+/gu, ' ').trim(), 400);
   const text = `${source.name} answered with status ${status}${detail && ` (${detail})`}`;
   if (status === 401 || status === 403)
     throw new QueryFailure(`${text}; ${source.accessRemedy}`, status === 403 ? 'forbidden' : 'final');

@@ -1,11 +1,15 @@
+import { unlessAborted } from '../../../lib/async/deferred.ts';
 import { monotonicMs } from '../../../lib/clock.ts';
+import { formatRunTime } from '../../../lib/text/format-number.ts';
 import { HttpClient, type HttpPlatform } from '../../generator/http/client.ts';
 import { Exchange } from '../../generator/http/exchange.ts';
 import { HeaderSelection } from '../../generator/http/header-selection.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { type SecretValues, withBaseUrl, withSecrets } from '../../plan/secrets.ts';
 import { serverUrlProblem } from '../../syntax/values/addresses.ts';
-import { TrafficMask } from '../../secrets/traffic-mask.ts';
+import { headerProblem } from '../../syntax/values/headers.ts';
+import { hidden } from '../../secrets/known-values.ts';
+import { isCredentialName, TrafficMask } from '../../secrets/traffic-mask.ts';
 import { explainFailure, openCredentials } from '../google-credentials.ts';
 import { maxAnswerBytes, type MetricSource, QueryFailure, tooLarge } from './query-range.ts';
 
@@ -23,11 +27,44 @@ const expireEveryMs = 10;
 /** Opens the source of a plan's `monitoring`. Throws a `QueryFailure` if this machine must not or cannot ask it. */
 export function openSource(plan: Plan, secrets: SecretValues, settings: SourceSettings): MetricSource {
   const { googleProject: project } = plan.monitoring!;
-  if (project === undefined) return openPrometheus(plan, secrets, settings);
-  if (settings.googleProjects?.includes(project)) return openCloudMonitoring(project);
+  if (project === undefined) return withTimeLimit(openPrometheus(plan, secrets, settings));
+  if (settings.googleProjects?.includes(project)) return withTimeLimit(openCloudMonitoring(project));
   throw new QueryFailure(
     `this machine does not let plans read the metrics of ${project}; add it to PLAN_GOOGLE_PROJECTS (for a stack, to tutti:monitoredProjects)`,
   );
+}
+
+/** The limit includes all that a request waits for, such as a token. */
+function withTimeLimit(source: MetricSource): MetricSource {
+  const get: MetricSource['get'] = (path, signal, withinMs = Infinity) => {
+    const limitMs = Math.min(withinMs, timeoutMs);
+    const late = new AbortController();
+    const timer = setTimeout(() => late.abort(), limitMs);
+    const ended = AbortSignal.any([signal, late.signal]);
+    const failure = (): Error =>
+      new QueryFailure(`${source.name} gave no answer within ${formatRunTime(limitMs)}`, 'transient');
+    return unlessAborted(source.get(path, ended), ended, failure).finally(() => clearTimeout(timer));
+  };
+  return { ...source, get };
+}
+
+/** Values of a label that look alike once they are masked get a number, because labels tell series apart. */
+function maskOf(mask: TrafficMask): MetricSource['mask'] {
+  const shown = new Map<string, string>();
+  const counts = new Map<string, number>();
+  return (text, label) => {
+    if (label === undefined) return mask.excerpt(text);
+    const known = shown.get(`${label}=${text}`);
+    if (known !== undefined) return known;
+    // The port in `auth-service:8080` would be taken for the value of a credential.
+    const [, host = text, port = ''] = /^([\w.-]+)(:\d{1,5})$/.exec(text) ?? [];
+    const masked = isCredentialName(label) ? hidden : mask.excerpt(host) + port;
+    const count = (counts.get(`${label}=${masked}`) ?? 0) + 1;
+    const numbered = count === 1 ? masked : `${masked} (${count})`;
+    counts.set(`${label}=${masked}`, count);
+    shown.set(`${label}=${text}`, numbered);
+    return numbered;
+  };
 }
 
 /** It is reached like the target: through the plan's proxy, with its trust in certificates, and at no metadata address. */
@@ -36,7 +73,7 @@ function openPrometheus(
   secrets: SecretValues,
   { allowMetadataAddresses = false, platform }: SourceSettings,
 ): MetricSource {
-  const { prometheus: written, auth } = plan.monitoring!;
+  const { prometheus: written, auth, headers: ofPlan = [] } = plan.monitoring!;
   const address = withSecrets(written!, secrets);
   const problem = serverUrlProblem(address, 'prometheus', 'http://prometheus:9090');
   if (problem !== null) throw new QueryFailure(`monitoring.prometheus, with the values of this machine: ${problem}`);
@@ -51,6 +88,13 @@ function openPrometheus(
   if (credentials !== undefined && !/^[!-~]+$/.test(credentials))
     throw new QueryFailure('monitoring.auth.token contains a space or another character that a header cannot have');
 
+  const own = ofPlan.map(({ name, value }) => ({ name, value: withSecrets(value, secrets) }));
+  for (const { name, value } of own) {
+    const fault = headerProblem(name, value, name);
+    if (fault !== null) throw new QueryFailure(`monitoring.headers, with the values of this machine: ${fault}`);
+    mask.header(`${name}: ${value}`);
+  }
+
   const { httpVersion: _, ...network } = located.value;
   const client = new HttpClient(
     { ...network, timeoutMs, connections: 'perRequest' },
@@ -59,18 +103,25 @@ function openPrometheus(
   const timer = setInterval(() => client.expire(monotonicMs()), expireEveryMs);
   const url = new URL(address);
   const origin = client.origin(url, true);
-  const headers = Object.entries({
+  const usual = Object.entries({
     Host: origin.authority,
     'User-Agent': 'tutti',
     Accept: 'application/json',
     ...(auth && { Authorization: `${auth.type === 'basic' ? 'Basic' : 'Bearer'} ${credentials!}` }),
   }).map(([name, value]) => ({ name, value }));
+  const headers = [
+    ...usual.filter(({ name }) => !own.some((each) => each.name.toLowerCase() === name.toLowerCase())),
+    ...own,
+  ];
   const parseOptions = { isHead: false, keepBody: true, keepHeaders: HeaderSelection.none };
   const name = `Prometheus at ${address === written ? url.origin : written!}`;
   return {
     name,
-    accessRemedy: auth ? 'check monitoring.auth' : 'add monitoring.auth',
-    mask: (text) => mask.excerpt(text),
+    accessRemedy:
+      auth || own.length > 0
+        ? 'check monitoring.auth and monitoring.headers'
+        : 'add monitoring.auth, or name a tenant in monitoring.headers',
+    mask: maskOf(mask),
     get: (path) =>
       new Promise((resolve, reject) => {
         const exchange = new Exchange({
@@ -98,7 +149,7 @@ function openCloudMonitoring(project: string): MetricSource {
   return {
     name,
     accessRemedy: `enable monitoring.googleapis.com, and grant roles/monitoring.viewer on ${project} to the account of this machine`,
-    mask: (text) => new TrafficMask().excerpt(text),
+    mask: maskOf(new TrafficMask()),
     async get(path, signal) {
       const client = await opened
         .then(async (auth) => {
@@ -117,7 +168,7 @@ function openCloudMonitoring(project: string): MetricSource {
           validateStatus: () => true,
           retry: false,
           maxContentLength: maxAnswerBytes,
-          signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
+          signal,
         });
         return { status, body: data };
       } catch (error) {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { figuresOfSamples } from '../../../../../node/src/load/measure/metrics/readings.ts';
-import { checkQueries, readQueries } from '../../../../../node/src/load/run/monitoring/ask-source.ts';
+import { askTime, checkQueries, readQueries } from '../../../../../node/src/load/run/monitoring/ask-source.ts';
 import { type Scene, scraped, startUnixMs, type Target } from './scraped.ts';
 
 const never = new AbortController().signal;
@@ -12,7 +12,9 @@ const refusal = (status: number, error: unknown = 'no') => ({ status, body: JSON
 async function read(given: Partial<Scene>, stop = never) {
   const scene = { targets: [steady], durationMs: 120_000, ...given };
   const asking = scraped(scene);
-  const readings = await readQueries(asking, { startUnixMs, durationMs: scene.durationMs }, stop);
+  // The clock of the scene counts from the start, so this offset is the time of the start.
+  const sourceStartUnixMs = await askTime(scraped({ ...scene, intercept: () => undefined }), never);
+  const readings = await readQueries(asking, { startUnixMs, sourceStartUnixMs, durationMs: scene.durationMs }, stop);
   const samples = readings[0]!.series[0]?.samples ?? [];
   const waitedMs = asking.clock.nowMs() - scene.durationMs;
   return { ...readings[0]!, readings, samples, max: figuresOfSamples(samples)?.max, waitedMs };
@@ -171,7 +173,7 @@ describe('after the load', () => {
   });
 
   it.each([
-    [refusal(503), 'status 503', 75_000],
+    [refusal(503), 'status 503', 78_000],
     [refusal(401), 'grant the role', 0],
     [refusal(400, { message: 'needs monitored_resource' }), 'needs monitored_resource', 0],
     [{ status: 302, body: '' }, 'follows no redirect', 0],
