@@ -15,7 +15,7 @@ export { collectPlanFiles, type FileReader } from './validate/collect-files.ts';
 export { summarizeFile } from './validate/summarize-file.ts';
 
 // Commands tell the user what a valid plan will do, and what will probably not work.
-export { withWarnings } from './validate/warnings/plan-warnings.ts';
+export { withQueryWarnings, withWarnings } from './validate/warnings/plan-warnings.ts';
 export { describeLoad } from './plan/describe-load.ts';
 export { describeLoadAndLength, describePlan } from './validate/describe-plan.ts';
 

@@ -1,7 +1,7 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { sumBy } from '../../lib/sum.ts';
 import type { PlanOverrides } from '../../load/editing.ts';
-import { describeLoadAndLength, describePlan } from '../../load/parsing.ts';
+import { describeLoadAndLength, describePlan, withQueryWarnings } from '../../load/parsing.ts';
 import { hasNoTimeLimit } from '../../load/plan/estimates.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import { type Schedule, schedulesOf } from '../../load/plan/schedules.ts';
@@ -25,7 +25,7 @@ const roomForUnknownEnd = 1.25;
 export async function validate(file: string, options: PlanOverrides & { readonly json?: true }): Promise<void> {
   // Any other option may suit only one profile.
   const checksProfiles = Object.keys(options).every((name) => name === 'json');
-  const { plan } = await loadPlanSilently(file, options, { checksProfiles });
+  const plan = await withQueryWarnings((await loadPlanSilently(file, options, { checksProfiles })).plan);
   if (options.json) return printJson(toStoredPlan(plan), true);
   const steps = sumBy(plan.scenarios, (scenario) => scenario.steps.filter(({ kind }) => kind !== 'resources').length);
   printLine(

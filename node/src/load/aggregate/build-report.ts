@@ -199,6 +199,7 @@ export async function prepareReport(input: ReportInput, pause: () => Promise<unk
 
 function conditionOf({
   limit: _limit,
+  writtenUnit: _unit,
   abortOnFail: _abort,
   each: _each,
   position: _position,

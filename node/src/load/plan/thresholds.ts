@@ -1,4 +1,5 @@
 import { clip } from '../../lib/text/clip.ts';
+import { formatCount } from '../../lib/text/format-number.ts';
 import { formatDurationMs, parseDurationMs, parseExactMs, type ParseResult } from '../../lib/text/units.ts';
 import type { ErrorCategory } from './statuses.ts';
 import type { Selection } from './step-classes.ts';
@@ -19,6 +20,15 @@ export const outcomes = ['succeeded', 'failed'] as const;
 export const thresholdParts = ['step', 'scenario', 'region'] as const;
 /** A threshold with `each` counts once for every step or scenario, because each of them needs its own histograms. */
 export const maxThresholds = 1_000;
+
+/** The units of a limit on a metric with a query, in the base units of Prometheus: seconds, shares of 1, and bytes. */
+export const limitUnits = { ms: 1e-3, s: 1, m: 60, '%': 0.01, kB: 1e3, MB: 1e6, GB: 1e9, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 };
+export type LimitUnit = keyof typeof limitUnits;
+
+/** The product of decimal fractions is rarely exact. */
+const withoutNoise = (value: number): number => Number(value.toPrecision(14));
+
+export const amountIn = (unit: LimitUnit, plain: number): number => withoutNoise(plain / limitUnits[unit]);
 
 /** A condition on the merged measurements of a run. It decides whether the target passes the test. */
 export interface Threshold extends Condition {
@@ -70,6 +80,8 @@ export interface Condition {
   readonly operator: '<' | '<=' | '>' | '>=';
   /** Milliseconds for times, a fraction of 1 for a share, and a number for the others. */
   readonly limit: number;
+  /** The unit in which the plan writes the limit, or the offset from a baseline. Both are plain numbers here. */
+  readonly writtenUnit?: LimitUnit;
 }
 
 const countStatistics = ['count', 'share', 'perSecond'] as const;
@@ -114,8 +126,11 @@ const statisticsOf = {
   gauge: { pattern: /^(?:min|mean|max|last)$/, inWords: 'last, mean, min or max' },
 };
 
-/** Parses a condition on a metric of this type, or on a built-in one. It also accepts the percentiles of k6, as in `p(95)<500ms`. */
-export function parseCondition(text: string, type?: MetricType): ParseResult<WrittenCondition> {
+/**
+ * Parses a condition on a metric of this type, or on a built-in one. It also accepts the percentiles of k6, as in
+ * `p(95)<500ms`. Only a gauge that `isQueried` takes `limitUnits`, because steps may record theirs in any unit.
+ */
+export function parseCondition(text: string, type?: MetricType, isQueried = false): ParseResult<WrittenCondition> {
   const [, name, operator, written] = /^\s*([^\s<>=!]+)\s*(<=|>=|<|>)\s*([^\s<>=][^<>=]*)$/.exec(text) ?? [];
   if (name === undefined || written === undefined)
     return { ok: false, message: `"${clip(text)}" is not a condition; write ${conditionSyntax}, with <, <=, > or >=` };
@@ -131,11 +146,26 @@ export function parseCondition(text: string, type?: MetricType): ParseResult<Wri
   if (type !== undefined && !statisticsOf[type].pattern.test(statistic))
     return { ok: false, message: `a ${type} has no ${statistic}; use ${statisticsOf[type].inWords}` };
   const comparison = { ...(type && { type }), statistic, operator: operator as Condition['operator'] };
+  const [, start, amount, unit] = (isQueried && amountWithUnit.exec(written.trim())) || [];
+  // A percentage of a baseline is relative.
+  if (unit === undefined || (unit === '%' && start!.includes('baseline'))) return withLimit(comparison, written.trim());
+  if (!Object.hasOwn(limitUnits, unit)) {
+    const known = Object.keys(limitUnits).join(', ');
+    return { ok: false, message: `"${clip(unit)}" is not a unit; write a plain number, or one of ${known}` };
+  }
+  const writtenUnit = unit as LimitUnit;
+  const plain = withoutNoise(Number(amount) * limitUnits[writtenUnit]);
+  return withLimit({ ...comparison, writtenUnit }, start! + plain.toFixed(20));
+}
+
+const amountWithUnit = /^(-?|baseline\s*[+-]\s*)(\d+(?:\.\d+)?)\s*([A-Za-zµ%]+)$/;
+
+function withLimit(comparison: Omit<Condition, 'limit'>, written: string): ParseResult<WrittenCondition> {
   if (written.includes('baseline')) {
-    const baseline = baselineOf(comparison, written.trim());
+    const baseline = baselineOf(comparison, written);
     return baseline.ok ? { ok: true, value: { ...comparison, baseline: baseline.value } } : baseline;
   }
-  const limit = limitOf(comparison, written.trim());
+  const limit = limitOf(comparison, written);
   return limit.ok ? { ok: true, value: { ...comparison, limit: limit.value } } : limit;
 }
 
@@ -203,7 +233,7 @@ export function describeThreshold(threshold: Threshold | BaselineThreshold): str
     ...(split === undefined ? [] : [value === undefined ? `each ${split}` : `${split} ${value}`]),
     ...(fromMs === undefined && toMs === undefined ? [] : [describeWindow(fromMs, toMs)]),
   ];
-  const limit = 'limit' in threshold ? describeLimit(threshold) : describeBaseline(threshold);
+  const limit = !('limit' in threshold) ? describeBaseline(threshold) : threshold.baseline ? describeLimit(threshold) : limitInWords(threshold);
   const condition = `${metric} ${statistic} ${operator} ${limit}`;
   return where.length === 0 ? condition : `${condition} (${where.join(', ')})`;
 }
@@ -216,12 +246,19 @@ export function describeLimit(condition: Condition): string {
   return statistic === 'share' ? `${Number((limit * 100).toPrecision(12))}%` : String(limit);
 }
 
+/** Shows a limit with a unit beside its plain number, as in `80% (0.8)`, because the measured values have no unit. */
+function limitInWords(condition: Condition): string {
+  const { limit, writtenUnit } = condition;
+  if (writtenUnit === undefined) return describeLimit(condition);
+  return `${amountIn(writtenUnit, limit)}${writtenUnit} (${Number.isInteger(limit) ? formatCount(limit) : limit})`;
+}
+
 function describeBaseline({ baseline: { factor, offset }, ...condition }: BaselineThreshold): string {
   if (factor === 1 && offset === 0) return 'baseline';
   const margin =
     offset === 0
       ? `${Number((Math.abs(factor - 1) * 100).toFixed(9))}%`
-      : describeLimit({ ...condition, limit: Math.abs(offset) });
+      : limitInWords({ ...condition, limit: Math.abs(offset) });
   return `baseline ${factor < 1 || offset < 0 ? '-' : '+'} ${margin}`;
 }
 

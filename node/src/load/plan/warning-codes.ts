@@ -11,6 +11,7 @@ export const warningCodes = [
   'region_without_users',
   'cluster_timings',
   'baseline_missing',
+  'query_not_understood',
   'unclassified',
   'threshold_diluted',
   'few_rows_used',

@@ -7,6 +7,7 @@ import { iterationFlowOf, nodesOf, sequencesOf } from '../plan/flow.ts';
 import { kindOf, loadsResources, needsReflection } from '../plan/steps.ts';
 import type { Plan, Scenario } from '../plan/plan.ts';
 import { hasChains, planOf, type Schedule, schedulesOf } from '../plan/schedules.ts';
+import { describeThreshold } from '../plan/thresholds.ts';
 import { arrivalsBefore } from '../schedule/arrivals.ts';
 import { totalAt } from '../schedule/curve.ts';
 import { meanThinkMs } from './warnings/load-warnings.ts';
@@ -111,13 +112,16 @@ function describeSet({ sets, tables }: Plan, set: number): string {
 
 type Line = readonly [label: string, text: string];
 
-function describeMonitoring({ monitoring }: Plan): readonly Line[] {
+function describeMonitoring({ monitoring, thresholds = [], baselineThresholds = [] }: Plan): readonly Line[] {
   if (monitoring === undefined) return [];
   const { prometheus, googleProject, delayMs, queries } = monitoring;
   const source = prometheus ? `${prometheus}, for up to` : `Cloud Monitoring of ${googleProject!}, after`;
   return [
     ['monitor', `when the load has ended, asks ${source} ${formatDurationMs(delayMs)}`],
     ...queries.map(({ name, query }): Line => ['query', `${name}: ${query.replace(/\s*\n\s*/g, ' ')}`]),
+    ...[...thresholds, ...baselineThresholds]
+      .filter(({ writtenUnit }) => writtenUnit !== undefined)
+      .map((each): Line => ['limit', describeThreshold(each)]),
   ];
 }
 

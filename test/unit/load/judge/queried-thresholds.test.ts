@@ -115,3 +115,12 @@ it('judges the same after the samples of a long run are merged for the log', () 
     { numRuns: 5 },
   );
 });
+
+it('judges a limit with a unit by its plain number, and shows both', () => {
+  const report = reportOf(one, 'max < 9001ms', 'max < 899%');
+  expect(report.thresholds).toMatchObject([
+    { text: 'cpu max < 9001ms (9.001)', passed: true },
+    { text: 'cpu max < 899% (8.99)', limit: 8.99, passed: false },
+  ]);
+  expect(resultShape.parse(JSON.parse(JSON.stringify(report))).thresholds).toEqual(report.thresholds);
+});

@@ -7,6 +7,7 @@ import { iterationSources } from '../rules/data-rules.ts';
 import type { AuthInput } from '../schema/auth.ts';
 import type { PlanInput } from '../schema/schema.ts';
 import { buildSplits } from '../schema/splits.ts';
+import { isQueried } from '../rules/monitoring-rules.ts';
 import { buildThresholds } from '../schema/thresholds.ts';
 import { mapSequences } from '../flow.ts';
 import { variablesReadBy } from '../template/used-variables.ts';
@@ -97,7 +98,7 @@ export function buildPlan(
     ...(tables.tables.length > 0 && { tables: tables.tables }),
     ...(bodies.files.length > 0 && { files: bodies.files }),
     ...(largeFiles.length > 0 && { largeFiles }),
-    ...buildThresholds(thresholds, (name) => metricTypeIn(input, name)),
+    ...buildThresholds(thresholds, (name) => metricTypeIn(input, name), (name) => isQueried(input, name)),
     ...buildMetrics(input, document),
     ...(config.auth !== undefined && { auth: buildAuth(config.auth, ['config', 'auth'], document) }),
     ...buildVariables(input.variables ?? {}, document),

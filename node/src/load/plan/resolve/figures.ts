@@ -82,8 +82,19 @@ export class FigureFiller {
       if (this.#arguments.has(container)) this.#takeArgument(String(key), value, path);
       for (const name of variablesIn(String(key))) this.usedInRun.add(name);
       if (isContainer(value)) this.fill(value, field, path);
-      else if (typeof value === 'string') container[key] = this.#filled(value, field, path);
+      else if (typeof value === 'string') {
+        const isQuery = path[0] === 'metrics' && key === 'query';
+        container[key] = this.#filled(isQuery ? this.#queryTemplate(value) : value, field, path);
+      }
     }
+  }
+
+  /** Keeps the groups of `label_replace` as text, and also Grafana's own forms, which are refused later with advice. */
+  #queryTemplate(query: string): string {
+    return query.replace(/(?<!\$)\$\{(\w+)(:[^{}]*)?\}/g, (found, name: string, format: string | undefined) => {
+      const isForeign = /^(?:\d+$|__)/.test(name) || query.includes(`<${name}>`);
+      return format !== undefined || (isForeign && !this.#constants.values.has(name)) ? `$${found}` : found;
+    });
   }
 
   #filled(text: string, field: JsonSchema, path: Path): unknown {

@@ -163,7 +163,7 @@ function conditionViolations(threshold: ThresholdDraft, path: Path, plan: PlanDr
   const type = metricTypeIn(plan, metric);
   // The schema reports an empty condition, and a metric without a valid type.
   if (typeof expect !== 'string' || expect.trim() === '' || !(type || builtinMetrics.includes(metric))) return [];
-  const parsed = parseCondition(expect, type);
+  const parsed = parseCondition(expect, type, isQueried(plan, metric));
   if (!parsed.ok)
     return [{ path: [...path, 'expect'], message: missingStatistic(expect.trim(), metric, type) ?? parsed.message }];
   const violations: Violation[] = [];

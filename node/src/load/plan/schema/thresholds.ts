@@ -34,7 +34,7 @@ const threshold = z
       {
         title: conditionSyntax,
         description:
-          'The condition to meet. For a time, compare `min`, `mean`, `max` or a percentile such as `p99.9` with a duration. For a value, compare one of these with a number. A gauge has `last` instead of percentiles. For other metrics, use `count`, `share` or `perSecond`. With `--baseline`, the limit may refer to an earlier run, as in `p95 < baseline + 10%`.',
+          'The condition to meet. For a time, compare `min`, `mean`, `max` or a percentile such as `p99.9` with a duration. For a value, compare one of these with a number. A gauge has `last` instead of percentiles, and with a `query` its limit may have a unit, as in `300ms`, `80%` or `500MB`. For other metrics, use `count`, `share` or `perSecond`. With `--baseline`, the limit may refer to an earlier run, as in `p95 < baseline + 10%`.',
       },
       () => null,
     ),
@@ -104,8 +104,9 @@ type ThresholdInput = z.output<typeof threshold>;
 export function buildThresholds(
   inputs: readonly ThresholdInput[],
   typeOf: (metric: string) => MetricType | undefined,
+  isQueried: (metric: string) => boolean,
 ): Pick<Plan, 'thresholds' | 'baselineThresholds'> {
-  const built = inputs.map((input) => buildThreshold(input, typeOf(input.metric)));
+  const built = inputs.map((input) => buildThreshold(input, typeOf(input.metric), isQueried(input.metric)));
   const thresholds = built.filter((each) => 'limit' in each);
   const baselineThresholds = built.flatMap((each, position) => ('limit' in each ? [] : [{ ...each, position }]));
   return { ...(thresholds.length > 0 && { thresholds }), ...(baselineThresholds.length > 0 && { baselineThresholds }) };
@@ -114,8 +115,9 @@ export function buildThresholds(
 function buildThreshold(
   { metric, expect, each, from, to, abortOnFail, ...rest }: ThresholdInput,
   type: MetricType | undefined,
+  isQueried: boolean,
 ): Threshold | Omit<BaselineThreshold, 'position'> {
-  const condition = parseCondition(expect, type);
+  const condition = parseCondition(expect, type, isQueried);
   invariant(condition.ok, 'the rules have accepted an invalid condition');
   return {
     metric,

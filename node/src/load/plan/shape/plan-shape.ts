@@ -36,6 +36,7 @@ const threshold = z.strictObject({
   ]),
   operator: z.enum(['<', '<=', '>', '>=']),
   limit: z.number(),
+  writtenUnit: z.enum(['ms', 's', 'm', '%', 'kB', 'MB', 'GB', 'KiB', 'MiB', 'GiB']).exactOptional(),
   scenario: z.string().exactOptional(),
   step: z.string().exactOptional(),
   region: z.string().exactOptional(),

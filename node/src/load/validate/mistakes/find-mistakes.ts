@@ -13,6 +13,7 @@ import { requestMistakes } from './requests.ts';
 import { jsonPathMistakes } from './json-paths.ts';
 import { userRowMistakes } from './user-rows.ts';
 import { laterRowMistakes } from './later-rows.ts';
+import { queryMistakes } from './queries.ts';
 import { splitMistakes } from './splits.ts';
 
 /** Lists the reasons to refuse a built plan. */
@@ -32,5 +33,6 @@ export function findMistakes(plan: Plan): readonly Mistake[] {
     ...userRowMistakes(plan, uses),
     ...laterRowMistakes(plan, uses),
     ...splitMistakes(plan, uses),
+    ...queryMistakes(plan),
   ];
 }

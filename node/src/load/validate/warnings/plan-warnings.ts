@@ -29,6 +29,14 @@ export function withWarnings(plan: Plan): Plan {
   return warnings.length === 0 ? plan : { ...plan, warnings };
 }
 
+/** Adds the advice on the syntax of queries. Most plans never need that parser, so it is loaded here. */
+export async function withQueryWarnings(plan: Plan): Promise<Plan> {
+  if (plan.monitoring === undefined) return plan;
+  const { queryWarnings } = await import('./query-warnings.ts');
+  const warnings = [...(plan.warnings ?? []), ...plan.monitoring.queries.flatMap(queryWarnings)];
+  return warnings.length === 0 ? plan : { ...plan, warnings };
+}
+
 function withoutContentType(step: Step): readonly Warning[] {
   const { name } = step;
   const { body = null, headers = [], withoutHeaders = [] } = requestOf(step) ?? {};
