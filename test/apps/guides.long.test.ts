@@ -133,11 +133,11 @@ it("target-metrics.md reports the shop's metrics, and a plan that polls them sti
     .replace('duration: 1m', 'duration: 5s')
     .replace('--out', '--out result.json --out');
   const printed = await follow(script, reader.folder);
-  expect(printed).toMatch(/passed .* cpu max < 0\.8.*\n +passed .* memoryMb max < 500/);
+  expect(printed).toMatch(/passed .* cpu max < 80% \(0\.8\)\n +passed .* memory max < 500MB \(500,000,000\)/);
   expect(printed).toMatch(/cloudRun\.instances: .*state="active"[^]*cloudSql\.cpu: .*my-project:orders/);
   const report = resultIn(reader) as RunReport;
   const bytes = await samplesOfRun(address, 'process_resident_memory_bytes', report);
-  expect(report.metrics![1]).toMatchObject(figuresOf(bytes.map(({ value }) => value / 1e6)));
+  expect(report.metrics![1]).toMatchObject(figuresOf(bytes.map(({ value }) => value)));
   expect(readFileSync(reader.path('report.html'), 'utf8')).toMatch(/<svg [^>]*aria-label="inFlight"/);
   // `tutti try` has sent one more request, and the scrapes are not counted.
   expect(await (await fetch(`${shop.url}/metrics`)).text()).toMatch(
