@@ -36,7 +36,7 @@ const sections = {
   warnings:   [10,        10,           120,       170,        110,       20,        warningList],
   figures:    ['fixed',   20,           'steps',   140,        'fixed',   30],
   thresholds: [20,        30,           140,       180,        'verdict', 35],
-  gauges:     [15,        25,           135,       178,        null,      33,        episodeGaugeTable],
+  gauges:     [15,        25,           'metrics', 178,        null,      33,        episodeGaugeTable],
   metrics:    [76,        102,          100,       150,        'kinds',   80],
   queries:    [77,        103,          null,      152,        null,      82,        queryList],
   loads:      [78,        104,          70,        20,         10,        'metrics'],

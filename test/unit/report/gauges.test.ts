@@ -6,6 +6,9 @@ import { estimateMetrics } from '../../../node/src/load/judge/compare/compare-me
 import type { Reading } from '../../../node/src/load/measure/metrics/readings.ts';
 import type { GaugeValues, RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { resultShape } from '../../../node/src/load/result/schema/result-shape.ts';
+import { compareRuns } from '../../../node/src/load/judge/compare/compare.ts';
+import { renderComparisonMarkdown } from '../../../node/src/report/compare/render-markdown.ts';
+import { renderComparisonText } from '../../../node/src/report/compare/render-text.ts';
 import { pictureMarkup } from '../../../node/src/report/html/picture.ts';
 import { thresholdCharts } from '../../../node/src/report/metric-charts.ts';
 import { customMetrics } from '../../../node/src/report/metrics/custom-metrics.ts';
@@ -15,7 +18,8 @@ import { scaleOf } from '../../../node/src/report/picture/shapes.ts';
 import { renderAs } from '../../../node/src/report/render.ts';
 import { metricTable } from '../../../node/src/report/tables/metrics.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
-import { gaugeReport, oddSeries, readings, runWithGauges, samplesOf } from '../load/result/gauges-sample.ts';
+import { planOf } from '../load/plan/a-plan.ts';
+import { gaugePlan, gaugeReport, oddSeries, readings, runWithGauges, samplesOf } from '../load/result/gauges-sample.ts';
 
 const run = runWithGauges();
 const report = gaugeReport(run);
@@ -99,11 +103,43 @@ describe('the reports', () => {
     expect(renderAs('md', report).replace(/`[^`\n]*`/g, '')).not.toContain('<img');
   });
 
-  it('fits the summary of many stages into 80 columns', () => {
+  it('fits many stages into 80 columns', () => {
     const stages = [...report.stages!, ...report.stages!];
-    const lines = renderReport({ ...report, stages }, { color: false, width: 80 }).split('\n');
+    const lines = renderReport({ ...report, stages }, { color: false, width: 80, verbose: true }).split('\n');
     expect(lines.filter(({ length }) => length > 80)).toEqual([]);
     expect(lines.filter((line) => line.startsWith('  queue ')).join(' ')).toMatch(/1 +1 +9.* 1 +1 +9/);
+  });
+
+  it('gives them one table in the summary, with their means around the trouble and what they lack', () => {
+    const text = renderReport(report, { color: false, width: 120 });
+    expect(text.match(/^ {2}queue .*/gm)).toEqual([expect.stringMatching(/ 1 +9$/)]);
+    expect(text).toMatch(
+      /^metric .* mean before +in trouble$[^]*memory: the run is too short[^]*late: values are missing/m,
+    );
+    expect(text.match(/^ {2}pool\{/gm)).toHaveLength(2);
+  });
+
+  it.for([
+    ['max < 100', '{id="7"}'],
+    ['min > 0', '{id="0"}'],
+    ['mean < 8.4', '{id="6"}'],
+  ] as const)('keeps the worst series for %s, and the thresholds, in a low terminal', ([condition, worst]) => {
+    const valueOf = (id: number, second: number): number => (id === 6 ? 9 : id === 7 && second === 5 ? 12 : id + 1);
+    const series = [3, 0, 7, 6, 1, 2, 4, 5].map((id) => ({
+      labels: `{id="${id}"}`,
+      samples: samplesOf(5, (at) => valueOf(id, at)),
+    }));
+    const input = runWithGauges(() => 10).reportInput();
+    const plan = planOf(
+      gaugePlan
+        .replace('max < 100', condition)
+        .replace(/ {2}(memory|late|nope): .*\n/g, '')
+        .replace(/stages: .*/, 'target: 20 }'),
+    );
+    const many = buildReport({ ...input, plan, readings: [readings[0]!, { name: 'pool', series }] });
+    const text = renderReport(many, { color: false, width: 80, height: 24 });
+    expect(text.match(/(?<=^ {2}pool)\S+/gm)).toEqual([worst]);
+    expect(text).toMatch(new RegExp(`worst series[^]*^thresholds$[^]* pool ${condition}$`, 'm'));
   });
 
   it('shows the series of a metric instead of their mixture, and says during a run when a query is read', () => {
@@ -209,6 +245,27 @@ describe('a comparison', () => {
       ['pool{id="a"}', 'better'],
       ['pool{id="b"}', 'better'],
     ]);
+  });
+
+  it.for([
+    [100, 124, false],
+    [0, 0, false],
+    [100, 125, true],
+    [100, 70, true],
+    [0, 1, true],
+  ] as const)('lists a query without a threshold that goes from %d to %d: %s', ([before, after, isListed]) => {
+    const [one, other] = [before, after].map((value) =>
+      withReading({ name: 'memory', series: [{ labels: '', samples: samplesOf(5, () => value) }] }),
+    );
+    const comparison = compareRuns(one!, other!);
+    const textWith = (verbose: boolean): string =>
+      renderComparisonText(comparison, { color: false, width: 120, verbose });
+    for (const text of [textWith(false), renderComparisonMarkdown(comparison)]) {
+      expect(text.includes('memory')).toBe(isListed);
+      // These have a threshold, lack values, or come from steps.
+      for (const name of ['cpu', 'pool', 'late', 'queue']) expect(text).toContain(name);
+    }
+    expect(textWith(true)).toContain('memory mean');
   });
 
   it('does not judge a metric whose values are missing in either run', () => {

@@ -22,7 +22,18 @@ export const thresholdParts = ['step', 'scenario', 'region'] as const;
 export const maxThresholds = 1_000;
 
 /** The units of a limit on a metric with a query, in the base units of Prometheus: seconds, shares of 1, and bytes. */
-export const limitUnits = { ms: 1e-3, s: 1, m: 60, '%': 0.01, kB: 1e3, MB: 1e6, GB: 1e9, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 };
+export const limitUnits = {
+  ms: 1e-3,
+  s: 1,
+  m: 60,
+  '%': 0.01,
+  kB: 1e3,
+  MB: 1e6,
+  GB: 1e9,
+  KiB: 2 ** 10,
+  MiB: 2 ** 20,
+  GiB: 2 ** 30,
+};
 export type LimitUnit = keyof typeof limitUnits;
 
 /** The product of decimal fractions is rarely exact. */
@@ -233,7 +244,11 @@ export function describeThreshold(threshold: Threshold | BaselineThreshold): str
     ...(split === undefined ? [] : [value === undefined ? `each ${split}` : `${split} ${value}`]),
     ...(fromMs === undefined && toMs === undefined ? [] : [describeWindow(fromMs, toMs)]),
   ];
-  const limit = !('limit' in threshold) ? describeBaseline(threshold) : threshold.baseline ? describeLimit(threshold) : limitInWords(threshold);
+  const limit = !('limit' in threshold)
+    ? describeBaseline(threshold)
+    : threshold.baseline
+      ? describeLimit(threshold)
+      : limitInWords(threshold);
   const condition = `${metric} ${statistic} ${operator} ${limit}`;
   return where.length === 0 ? condition : `${condition} (${where.join(', ')})`;
 }

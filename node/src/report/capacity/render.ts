@@ -24,7 +24,7 @@ import {
   toneOf,
 } from './words.ts';
 import { gaugeTables } from '../tables/gauges.ts';
-import { gaugeLines } from '../text/gauge-lines.ts';
+import { gaugeLines, partsPerTable } from '../text/gauge-lines.ts';
 import { alignTable, withoutMinorColumns } from '../text/table.ts';
 import { timesText } from '../content/figures.ts';
 
@@ -46,10 +46,11 @@ export function renderCapacityText(given: Capacity, { color, width }: TextOption
     return tone === 'bad' ? colors.red(line) : tone === 'warning' ? colors.yellow(line) : line;
   });
   const plot = plotOf(capacity, 'p95');
+  const gauged = gaugedRuns(capacity, partsPerTable(runGaugeTitle, gaugedRuns(capacity, Infinity), width));
   return joinSections([
     [colors.bold(clip(titleOf(capacity), width)), ...wrap(ruleNote(capacity), width, '').map(colors.dim)],
     lines.length === 0 ? [] : [colors.bold(head), ...painted],
-    gaugeLines(runGaugeTitle, gaugedRuns(capacity), colors, width, true),
+    gaugeLines(runGaugeTitle, gauged, colors, width),
     plot === null ? [] : chartLines(plot, colors, width),
     headlineLines(headlineOfCapacity(capacity), colors, width),
   ]);

@@ -4,7 +4,7 @@ import { loadWords } from '../../load/figures/names.ts';
 import { ratesText, shortRate } from '../../load/figures/run.ts';
 import { formatCount, formatCounted, formatRunTime, formatShare, shortTime } from '../../lib/text/format-number.ts';
 import { shortName } from '../../load/plan/limits.ts';
-import type { GaugedPart } from '../tables/gauges.ts';
+import { type GaugedPart, partsOnPage } from '../tables/gauges.ts';
 import { figure, type Table, tableOf, text, type Tone } from '../tables/table.ts';
 import { formatTime } from '../content/figures.ts';
 
@@ -161,13 +161,17 @@ export function runTable({ runs }: Capacity): Table<SearchRun> {
 
 export const runGaugeTitle = 'Gauges by run';
 
-/** Returns the runs that have gauges, from the lowest rate to the highest. */
-export const gaugedRuns = ({ runs }: Capacity): readonly GaugedPart[] =>
-  runs
-    .toSorted((one, other) => one.ratePerSecond - other.ratePerSecond)
-    .flatMap((run) =>
-      run.gauges ? { heading: `${numberOf(run, runs)}: ${shortRate(run.ratePerSecond)}/s`, gauges: run.gauges } : [],
-    );
+/** Chooses the runs for one table of gauges, by rate. After the decisive ones come the first, whose rates lie far apart. */
+export function gaugedRuns({ runs, held, limit }: Capacity, most = partsOnPage): readonly GaugedPart[] {
+  const isDecisive = (run: SearchRun): number =>
+    Number([held, limit].some((each) => each?.runId === run.runId && each.ratePerSecond === run.ratePerSecond));
+  return runs
+    .filter(({ gauges }) => gauges !== undefined)
+    .sort((one, other) => isDecisive(other) - isDecisive(one))
+    .slice(0, most)
+    .sort((one, other) => one.ratePerSecond - other.ratePerSecond || runs.indexOf(one) - runs.indexOf(other))
+    .map((run) => ({ heading: `${numberOf(run, runs)}: ${shortRate(run.ratePerSecond)}/s`, gauges: run.gauges! }));
+}
 
 export function toneOf({ result, purpose }: SearchRun): Tone {
   if (result === 'held') return purpose === 'confirm' ? 'good' : null;

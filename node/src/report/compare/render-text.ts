@@ -1,4 +1,5 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
+import { formatCounted } from '../../lib/text/format-number.ts';
 import { type Colors, colorsFor, wrap, headlineLines, joinSections, type TextLines } from '../text/layout.ts';
 import type { TextOptions } from '../text/render-report.ts';
 import { clip, shortenAll } from '../text/width.ts';
@@ -28,7 +29,7 @@ export function renderComparisonText(given: Comparison, { color, width, verbose 
     ],
     table.rows.length === 0 ? [] : tableLines(table, colors, width),
     sentences.map((sentence) => clip(sentence, width)),
-    metrics(comparison, colors, width, verbose ? Infinity : maxMetricRows),
+    metrics(comparison, colors, width, verbose === true),
     verbose ? allFigures(comparison, colors, width) : [],
     verbose && isJudged ? wrap(methodNote, width, '').map(colors.dim) : [],
     !verbose && comparison.steps.length > 0 ? [colors.dim('--verbose shows every statistic of each step.')] : [],
@@ -36,11 +37,15 @@ export function renderComparisonText(given: Comparison, { color, width, verbose 
   ]);
 }
 
-function metrics(comparison: Comparison, colors: Colors, width: number, most: number): TextLines {
-  const { rows, ...table } = comparedMetricTable(comparison);
-  if (rows.length === 0) return [];
-  const more = rows.length > most ? [`  and ${rows.length - most} more, which --verbose shows`] : [];
-  return [...tableLines({ ...table, rows: rows.slice(0, most) }, colors, width), ...more];
+function metrics(comparison: Comparison, colors: Colors, width: number, verbose: boolean): TextLines {
+  const table = comparedMetricTable(comparison, verbose);
+  const rows = table.rows.slice(0, verbose ? Infinity : maxMetricRows);
+  const more = (comparison.metrics ?? []).length - rows.length;
+  if (rows.length === 0) return more > 0 ? [`${formatCounted(more, 'gauge')} changed by less than a quarter.`] : [];
+  return [
+    ...tableLines({ ...table, rows }, colors, width),
+    ...(more > 0 ? [`  and ${more} more, which --verbose shows`] : []),
+  ];
 }
 
 function allFigures({ steps }: Comparison, colors: Colors, width: number): TextLines {

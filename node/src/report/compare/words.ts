@@ -209,14 +209,16 @@ export const stepTable = (step: ComparedStep): Table =>
   tableOf(withoutRepeat(step.title), figureRows(step), figureColumns);
 
 /** Lists the figures of the plan's own metrics and of the server's timings. Those that changed clearly come first. */
-export function comparedMetricTable({ metrics = [] }: Comparison): Table {
-  const rows = metrics.map((metric): FigureRow => ({
-    title: `${metric.name} ${statisticOf(metric)}`,
-    before: metricText(metric, 'before'),
-    after: metricText(metric, 'after'),
-    // A share changes by points, as failures do, and all other figures by a ratio, as times do.
-    ...changeCells(metric, metric.statistic === 'share' ? 'failed' : 'p50'),
-  }));
+export function comparedMetricTable({ metrics = [] }: Comparison, hasMinor = false): Table {
+  const rows = metrics
+    .filter(({ isMinor }) => hasMinor || !isMinor)
+    .map((metric): FigureRow => ({
+      title: `${metric.name} ${statisticOf(metric)}`,
+      before: metricText(metric, 'before'),
+      after: metricText(metric, 'after'),
+      // A share changes by points, as failures do, and all other figures by a ratio, as times do.
+      ...changeCells(metric, metric.statistic === 'share' ? 'failed' : 'p50'),
+    }));
   const rank = ({ tone }: FigureRow): number => ['bad', 'good', null].indexOf(tone);
   return tableOf<FigureRow>(
     'Metrics',

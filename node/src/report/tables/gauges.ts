@@ -5,7 +5,7 @@ import { figure, type Table, tableOf, text } from './table.ts';
 
 /** The values of the gauges in parts of a run. Their names come from the target, so they are cells and never headings. */
 
-const meanText = (values: GaugeValues | undefined): string =>
+export const meanText = (values: GaugeValues | undefined): string =>
   values?.mean !== undefined ? formatGauge(values.mean) : values?.gap === 'tooCoarse' ? 'too coarse' : 'no sample';
 
 const rangeText = ({ min, max }: GaugeValues): string =>
@@ -59,7 +59,7 @@ export interface GaugedPart {
 }
 
 /** More columns would not fit a page. */
-const partsOnPage = 8;
+export const partsOnPage = 8;
 
 /** Returns tables with a row for each gauge, and a column for each of up to `perTable` parts. The last has the note. */
 export function gaugeTables(title: string, parts: readonly GaugedPart[], perTable = partsOnPage): readonly Table[] {

@@ -50,7 +50,7 @@ const rowsOf = ({ metrics = [] }: Measured): readonly MetricReport[] =>
   });
 
 /** Omits the columns that no metric fills. */
-export function metricTable(measured: Measured): Table<MetricReport> {
+export function metricTable(measured: Measured, more: readonly Column<MetricReport>[] = []): Table<MetricReport> {
   const metrics = rowsOf(measured);
   const spread = Object.entries(ranks).map(([title, rank]): Column<MetricReport> =>
     figure(title, (metric) => rankText(metric, rank), { id: rank }),
@@ -62,7 +62,7 @@ export function metricTable(measured: Measured): Table<MetricReport> {
       tone: (metric) => ((metric.notRecorded ?? wholeOf(metric, measured).missing) ? 'warning' : null),
     }),
     figure('Result', resultOf),
-    ...spread.filter(({ cell }) => metrics.some((metric) => cell(metric) !== '')),
+    ...[...spread, ...more].filter(({ cell }) => metrics.some((metric) => cell(metric) !== '')),
   ]);
 }
 

@@ -14,6 +14,8 @@ export interface Detail {
   readonly hasLosses: boolean;
   readonly causes: number;
   readonly serverTimings: number;
+  /** Whether a query with several series shows them all, and not only its worst. */
+  readonly hasAllSeries: boolean;
   readonly stages: number;
   /** Of each split. */
   readonly splitRows: number;
@@ -29,6 +31,7 @@ export const fullDetail: Detail = {
   hasLosses: true,
   causes: 5,
   serverTimings: 5,
+  hasAllSeries: true,
   stages: 6,
   splitRows: 8,
 };
@@ -39,17 +42,14 @@ type Omissions = readonly Partial<Detail>[];
 const levelsOf = (omissions: Omissions): readonly Detail[] =>
   omissions.reduce<readonly Detail[]>((levels, next) => [...levels, { ...levels.at(-1)!, ...next }], [fullDetail]);
 
-const minor: Omissions = [
-  { hasGaps: false },
-  ...[4, 3, 2, 1, 0].map((bodies) => ({ bodies })),
-  { wrapsCauses: false },
-  { thresholds: 1 },
-];
+const minor: Omissions = [{ hasGaps: false }, ...[4, 3, 2, 1, 0].map((bodies) => ({ bodies })), { wrapsCauses: false }];
 
 /** For a summary that must fit the screen. Even without any cause, its headline names the most frequent one. */
 export const levelsOfShort = levelsOf([
   { splitsTimes: false },
   ...minor,
+  { hasAllSeries: false },
+  { thresholds: 1 },
   { stages: 3 },
   { splitRows: 3 },
   { stages: 0 },
@@ -60,4 +60,4 @@ export const levelsOfShort = levelsOf([
 ]);
 
 /** For a summary that scrolls anyway, and so keeps its whole table and its causes. */
-export const levelsOfLong = levelsOf(minor);
+export const levelsOfLong = levelsOf([...minor, { thresholds: 1 }]);

@@ -9,9 +9,13 @@ import type { Fact } from '../kinds/kind.ts';
 import { kindFacts } from '../kinds/kinds.ts';
 import { summaryTable } from '../tables/summary.ts';
 import { connectionsText } from '../tables/usage.ts';
-import { tableLines, withoutMinorColumns } from './table.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
+import { tableLines, withoutMinorColumns, withTitle } from './table.ts';
+import type { GaugeValues, MetricReport, RunReport } from '../../load/result/schema/report.ts';
 import { largestTimings, metricProblems, metricTable } from '../tables/metrics.ts';
+import { seriesOf, wholeOf } from '../../load/figures/gauges.ts';
+import { meanText } from '../tables/gauges.ts';
+import { type Column, figure } from '../tables/table.ts';
+import type { Detail } from './detail.ts';
 import { losses } from '../content/problems.ts';
 import { hookFacts } from '../content/summary.ts';
 
@@ -105,19 +109,49 @@ export function steps(report: RunReport, colors: Colors, width: number, options:
 /** Headings that are this close to the total scroll off together with it. */
 const maxRowsBelowHeadings = 8;
 
-/** Lists the plan's own metrics, and the largest of the server's timings. */
-export function metricSection(report: RunReport, colors: Colors, width: number, maxTimings: number): TextLines {
+/** Lists the plan's own metrics and the server's timings. A summary, which has a `detail`, adds the gauges' trouble. */
+export function metricSection(report: RunReport, colors: Colors, width: number, detail?: Detail): TextLines {
   const { metrics: all = [] } = report;
-  const metrics = [...all.filter(({ name }) => !isServerTiming(name)), ...largestTimings(all, maxTimings)];
+  const own = all.filter(({ name }) => !isServerTiming(name));
+  const shown = detail?.hasAllSeries === false ? own.filter((each) => !isLesserSeries(each, report)) : own;
+  const timings = largestTimings(all, detail?.serverTimings ?? Infinity);
+  const metrics = [...shown, ...timings];
   if (metrics.length === 0) return [];
-  const more = all.length - metrics.length;
+  const more = all.length - own.length - timings.length;
+  const title = shown.length < own.length ? 'Metric (worst series)' : 'Metric';
+  const table = withTitle({ ...metricTable({ metrics }, detail ? troubleColumns(report) : []), title });
   return [
-    ...tableLines(withoutMinorColumns(metricTable({ metrics }), width, ['min', 'p99', 'p50', 'values']), colors, width),
+    ...tableLines(withoutMinorColumns(table, width, ['min', 'p99', 'p50', 'values']), colors, width),
     ...(more > 0 ? [`  and ${formatCounted(more, 'more server timing')}`] : []),
     ...metricProblems(report)
       .flatMap((problem) => wrap(`  ${problem}`, width, '    '))
       .map(colors.yellow),
   ];
+}
+
+function isLesserSeries(metric: MetricReport, report: RunReport): boolean {
+  if (metric.seriesOf === undefined) return false;
+  const whole = wholeOf(metric, report);
+  const badness = ({ min, max }: MetricReport): number => (whole.better === 'higher' ? -min : max);
+  const failed = report.thresholds?.find(
+    ({ condition, passed }) => condition?.metric === whole.name && passed === false,
+  );
+  const all = seriesOf(whole, report).toSorted((one, other) => badness(other) - badness(one));
+  return metric !== (all.find(({ name }) => name === failed?.series) ?? all[0]);
+}
+
+/** Sets the mean of each gauge before the gravest trouble beside its mean during it. */
+function troubleColumns({ gravestEpisode: episode }: RunReport): readonly Column<MetricReport>[] {
+  if (episode === undefined) return [];
+  const column = (title: string, gauges: readonly GaugeValues[]): Column<MetricReport> =>
+    figure(title, ({ name }) => {
+      const values = gauges.find((each) => each.name === name);
+      return values ? meanText(values) : '';
+    });
+  const { before, gauges } = episode;
+  return before
+    ? [column('Mean before', before.gauges), column('In trouble', gauges)]
+    : [column('Mean in trouble', gauges)];
 }
 
 export function errors(report: RunReport, colors: Colors, width: number): TextLines {

@@ -146,7 +146,7 @@ const allSections = (report: RunReport): readonly Section[] =>
     stages: (...given) => stageSection(...given, Infinity),
     splits: shownSplits(report).map((split) => (_report, colors, width) => wholeSplit(report, split, colors, width)),
     figures: allTotals,
-    metrics: (...given) => metricSection(...given, Infinity),
+    metrics: (...given) => metricSection(...given),
     steps: placeOfSteps,
     details,
     warnings,
@@ -177,7 +177,7 @@ function summarySections(report: RunReport, detail: Detail): readonly Section[] 
     ),
     // A stream is judged by the time to its first event, which the table of steps lacks.
     kinds: tableSection(stream.table!(stepsOf(report))),
-    metrics: (...given) => metricSection(...given, detail.serverTimings),
+    metrics: (...given) => metricSection(...given, detail),
     steps: placeOfSteps,
     details,
     warnings: (...given) => warnings(...given, maxBriefWarnings),

@@ -27,6 +27,6 @@ export function stageSection(report: RunReport, colors: Colors, width: number, m
     head,
     ...rows,
     ...(isBrief ? more : wrap(table.note!, width, '')).map((line) => colors.dim(line)),
-    ...gaugeLines(stageGaugeTitle, gaugedStages(report, most), colors, width, !isBrief),
+    ...(isBrief ? [] : gaugeLines(stageGaugeTitle, gaugedStages(report), colors, width)),
   ];
 }

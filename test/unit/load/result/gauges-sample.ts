@@ -7,7 +7,7 @@ import { planOf } from '../plan/a-plan.ts';
 /** A label value as a hostile target might choose it. */
 export const oddSeries = '{id="<img src=x>|*\\"=1"}';
 
-const plan = `version: '1.0'
+export const gaugePlan = `version: '1.0'
 config: { baseUrl: 'https://127.0.0.1', duration: 60s }
 load: { model: rps, stages: [{ target: 20, duration: 1s }, { target: 20, duration: 29s }, { target: 21, duration: 30s }] }
 monitoring: { prometheus: 'http://127.0.0.1:9' }
@@ -59,7 +59,7 @@ export const readings: readonly Reading[] = [
 export const runWithGauges = (responseMs: Site['responseMs'] = (atMs) => (atMs < 30_000 ? 10 : 400)): SimulatedRun =>
   runAgainst(
     { responseMs, answer: (atMs) => ({ status: 200, body: JSON.stringify({ queue: atMs < 30_000 ? 1 : 9 }) }) },
-    planOf(plan),
+    planOf(gaugePlan),
   );
 
 export const gaugeReport = (run = runWithGauges(), read = readings): RunReport =>

@@ -1,7 +1,7 @@
 import { sum } from '../../../lib/sum.ts';
 import { isServerTiming, type MetricType } from '../../plan/metrics.ts';
 import type { MetricReport, RunReport } from '../../result/schema/report.ts';
-import type { Both, Change, ComparedMetric } from './comparison.ts';
+import { type Both, type Change, type ComparedMetric, largeRise } from './comparison.ts';
 import {
   type Estimate,
   judgementOf,
@@ -54,12 +54,18 @@ export function estimateMetrics(runs: Both<RunReport>): readonly MetricEstimate[
         ? { before: { ...before, ...before.onlyMeasured }, after: { ...after, ...after.onlyMeasured } }
         : { before, after };
     return (statistics.get(type) ?? []).map((statistic) => ({
-      figure: { name, type, statistic },
+      figure: { name, type, statistic, ...(!hasGap && isMinor(runs.after, compared) && { isMinor: true }) },
       decides: better !== undefined,
       ...estimate(compared, statistic, better, drift),
       ...(hasGap && { judge: null }),
     }));
   });
+}
+
+function isMinor(run: RunReport, { before, after }: Both<MetricReport>): boolean {
+  const { name, query } = wholeOf(after, run);
+  if (query === undefined || run.thresholds?.some(({ condition }) => condition?.metric === name)) return false;
+  return before.mean === after.mean || Math.abs(after.mean - before.mean) < largeRise.ratio * Math.abs(before.mean);
 }
 
 /** Another query may measure something else, or in another unit. */

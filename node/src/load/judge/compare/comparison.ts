@@ -45,6 +45,8 @@ export interface WorseValue extends Both<number> {
  */
 export interface ComparedMetric extends Change, Pick<MetricReport, 'name' | 'type'> {
   readonly statistic: 'p50' | 'p95' | 'mean' | 'share' | 'perSecond';
+  /** Marks a metric with a query that has no threshold and no large change. Only `--verbose` and the JSON list it. */
+  readonly isMinor?: true;
 }
 
 const comparedTimes = ['p50', 'p95', 'p99'] as const;
@@ -86,7 +88,7 @@ export interface Change extends Both<number | null> {
 }
 
 /** A rise by this ratio matters even if it could be noise. Failures must also rise by this share of all requests. */
-const largeRise = { ratio: 0.25, share: 0.01 };
+export const largeRise = { ratio: 0.25, share: 0.01 };
 
 export const isLargeRise = (figure: ComparedFigure, { change, before, after }: Change): boolean =>
   figure === 'failed'

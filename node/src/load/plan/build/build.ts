@@ -98,7 +98,11 @@ export function buildPlan(
     ...(tables.tables.length > 0 && { tables: tables.tables }),
     ...(bodies.files.length > 0 && { files: bodies.files }),
     ...(largeFiles.length > 0 && { largeFiles }),
-    ...buildThresholds(thresholds, (name) => metricTypeIn(input, name), (name) => isQueried(input, name)),
+    ...buildThresholds(
+      thresholds,
+      (name) => metricTypeIn(input, name),
+      (name) => isQueried(input, name),
+    ),
     ...buildMetrics(input, document),
     ...(config.auth !== undefined && { auth: buildAuth(config.auth, ['config', 'auth'], document) }),
     ...buildVariables(input.variables ?? {}, document),

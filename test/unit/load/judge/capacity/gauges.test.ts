@@ -55,6 +55,12 @@ it('finds the rate at which a threshold on a query fails, and shows the gauges o
   }
   const lines = renderCapacityText(capacity, { color: false, width: 80 }).split('\n');
   expect(lines.filter(({ length }) => length > 80)).toEqual([]);
+  const narrow = renderCapacityText(capacity, { color: false, width: 40 }).match(/^ {2}cpu( +[\d.]+)+$/gm);
+  const decisive = [capacity.held!, capacity.limit!].map(({ ratePerSecond }) =>
+    Number((ratePerSecond / 20).toPrecision(3)),
+  );
+  expect(narrow).toHaveLength(1);
+  expect(narrow![0].trim().split(/ +/).slice(-2).map(Number)).toEqual(decisive);
 });
 
 it('refuses runs that are no longer than the window of a judged query', async () => {
