@@ -122,5 +122,5 @@ it('judges a limit with a unit by its plain number, and shows both', () => {
     { text: 'cpu max < 9001ms (9.001)', passed: true },
     { text: 'cpu max < 899% (8.99)', limit: 8.99, passed: false },
   ]);
-  expect(resultShape.parse(JSON.parse(JSON.stringify(report))).thresholds).toEqual(report.thresholds);
+  expect(report.thresholds![0]!.condition).toEqual({ metric: 'cpu', type: 'gauge', statistic: 'max', operator: '<' });
 });

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { describePlan, withQueryWarnings } from '../../../../node/src/load/parsing.ts';
 import { planShape } from '../../../../node/src/load/plan/shape/plan-shape.ts';
 import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/shape/stored-plan.ts';
+import { parseAndWarn } from '../../../../node/src/load/validate/check-plan.ts';
 import { minimal, planOf, refusalsOf } from './a-plan.ts';
 
 const textOf = (query: string, condition = 'max < 1', more = ''): string => `${minimal}
@@ -118,6 +119,12 @@ describe('a limit with a unit', () => {
     ['sum(rss_bytes) / 1e6', 'max < 500'],
     ['100 * free / size', 'min > baseline - 10%'],
   ] as const)('accepts %s with %s', ([query, condition]) => expect(refusalsOf(textOf(query, condition))).toEqual([]));
+
+  it('points at the threshold that it refuses', () => {
+    const others = '{ metric: responseTime, expect: p95 < 500ms }, { metric: it, expect: max < baseline }';
+    const text = textOf('cpu', 'max < 500m').replace('thresholds: [', `thresholds: [${others}, `);
+    expect(parseAndWarn(text)).toMatchObject({ problems: [{ field: 'thresholds[2].expect' }] });
+  });
 
   it('is refused for a gauge that steps record, whose unit could be any', () => {
     const text = textOf('a', 'max < 300ms')

@@ -2,7 +2,7 @@ import { clip } from '../../../lib/text/clip.ts';
 import type { Mistake } from '../../plan/mistake.ts';
 import type { MetricQuery } from '../../plan/monitoring.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { amountIn, type LimitUnit } from '../../plan/thresholds.ts';
+import { amountIn, type BaselineThreshold, type LimitUnit, type Threshold } from '../../plan/thresholds.ts';
 
 /** Finds the queries that would ask something else than they say, and the limits whose unit does not fit their query. */
 export const queryMistakes = (plan: Plan): readonly Mistake[] =>
@@ -53,7 +53,9 @@ const conversionTo = (unit: LimitUnit): RegExp =>
       : /\*\s*(?:1000|1e3)\b|\b(?:1000|1e3)\s*\*/;
 
 function unitMistakes({ name, query }: MetricQuery, plan: Plan): readonly Mistake[] {
-  return [...(plan.thresholds ?? []), ...(plan.baselineThresholds ?? [])].flatMap((threshold) => {
+  const written: (Threshold | BaselineThreshold)[] = [...(plan.thresholds ?? [])];
+  for (const each of plan.baselineThresholds ?? []) written.splice(each.position, 0, each);
+  return written.flatMap((threshold, at) => {
     const { metric, writtenUnit: unit, baseline } = threshold;
     if (metric !== name || unit === undefined) return [];
     const plain = 'limit' in threshold ? threshold.limit : Math.abs(baseline!.offset);
@@ -64,6 +66,6 @@ function unitMistakes({ name, query }: MetricQuery, plan: Plan): readonly Mistak
         ? `${amount}m means ${amount} minutes; write ${amount / 1_000} for thousandths, as of a core, or ${plain}s`
         : conversionTo(unit).test(query) &&
           `${amount}${unit} means ${plain}, but the query of "${name}" seems to convert its values already; write ${amount} if it gives ${unit}, or else ${plain}`;
-    return message ? { keys: ['thresholds'], fragment: `${amount}${unit}`, message } : [];
+    return message ? { keys: ['thresholds', at, 'expect'], message } : [];
   });
 }
