@@ -89,7 +89,7 @@ const declared = {
     tools: ['consul', 'fakeGcs', 'otlpDecoder', 'socketSite'],
     soak: {
       packages: [
-        ['caddy', 'nghttp2-server', 'postgresql'],
+        ['caddy', 'nghttp2-server', 'postgresql', 'victoria-metrics'],
         ['wordpress', 'wordpress-theme-twentytwentythree', 'mariadb-server-core', 'mariadb-client-core'],
         ['php-cli', 'php-mysql', 'php-mbstring', 'php-xml'],
         ['redmine-sqlite', 'redmine', 'puma'],

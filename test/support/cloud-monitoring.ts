@@ -8,6 +8,7 @@ import { need, type Principal } from './cloud/iam/principal.ts';
 import { endWithUs } from './end-with-us.ts';
 import { findDebianProgram } from './find-program.ts';
 import { freePorts } from './ports.ts';
+import { remoteWrite } from './remote-write.ts';
 
 export const monitoringHost = 'monitoring.googleapis.com';
 
@@ -128,8 +129,10 @@ export class CloudMonitoring {
     const visible = this.#hidden.filter(isVisible);
     if (visible.length === 0) return;
     this.#hidden = this.#hidden.filter((sample) => !isVisible(sample));
-    const response = await fetch(`${this.#url}/api/v1/write`, { method: 'POST', body: writeRequestOf(visible) });
-    if (!response.ok) throw new Error(await response.text());
+    await remoteWrite(
+      this.#url,
+      visible.map(({ labels, unixMs, value }) => ({ labels, samples: [[unixMs, value]] })),
+    );
   }
 }
 
@@ -139,27 +142,3 @@ const refusal = (code: keyof typeof statusNames, message: string, more: object =
   code,
   JSON.stringify({ error: { code, message, status: statusNames[code], ...more } }),
 ];
-
-const varint = (value: number): readonly number[] =>
-  value < 128 ? [value] : [(value % 128) + 128, ...varint(Math.floor(value / 128))];
-
-function field(number: number, ...parts: readonly Buffer[]): Buffer {
-  const content = Buffer.concat(parts);
-  return Buffer.concat([Buffer.from([number * 8 + 2, ...varint(content.length)]), content]);
-}
-
-/** Encodes the WriteRequest of Prometheus's remote write, as a block of Snappy with one literal. */
-function writeRequestOf(samples: readonly Sample[]): Buffer<ArrayBuffer> {
-  const series = samples.map(({ labels, unixMs, value }) => {
-    const sample = Buffer.from([0x09, ...Buffer.alloc(8), 0x10, ...varint(unixMs)]);
-    sample.writeDoubleLE(value, 1);
-    const pairs = Object.keys(labels)
-      .sort()
-      .map((name) => field(1, field(1, Buffer.from(name)), field(2, Buffer.from(labels[name]!))));
-    return field(1, ...pairs, field(2, sample));
-  });
-  const message = Buffer.concat(series);
-  const literal = Buffer.from([0xfc, 0, 0, 0, 0]);
-  literal.writeUInt32LE(message.length - 1, 1);
-  return Buffer.concat([Buffer.from(varint(message.length)), literal, message]);
-}
