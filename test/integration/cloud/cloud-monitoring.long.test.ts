@@ -3,7 +3,7 @@ import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { gzipSync } from 'node:zlib';
 import { afterEach, describe, expect, it, onTestFinished, type TestContext, vi } from 'vitest';
 import type { Clock } from '../../../node/src/lib/clock.ts';
-import type { Reading } from '../../../node/src/load/measure/metrics/readings.ts';
+import { coverageOf, type Reading } from '../../../node/src/load/measure/metrics/readings.ts';
 import { type MonitoredPlan, Monitor } from '../../../node/src/load/run/monitoring/monitor.ts';
 import { readSettings } from '../../../node/src/settings/read.ts';
 import { availableOrSkip } from '../../support/available.ts';
@@ -100,8 +100,9 @@ async function prepare(context: TestContext, settings?: Readonly<Record<string, 
   return { google, everyMinute, ...node };
 }
 
-const valuesOf = ({ series, missing }: Reading): readonly number[] | string =>
-  missing ?? series.flatMap(({ samples }) => samples.map(([, value]) => Number(value.toFixed(3))));
+const valuesOf = (reading: Reading): readonly number[] | string =>
+  coverageOf(reading, 0, durationMs).missing ??
+  reading.series.flatMap(({ samples }) => samples.map(([, value]) => Number(value.toFixed(3))));
 const allValuesOf = (readings: Readonly<Record<string, Reading>>): object =>
   Object.fromEntries(Object.entries(readings).map(([name, reading]) => [name, valuesOf(reading)]));
 const sixTimes = (value: number): readonly number[] => Array<number>(6).fill(value);
@@ -191,7 +192,7 @@ describe('the presets', () => {
     const { everyMinute, read } = await prepare(context);
     everyMinute(`${sql}cpu_utilization`, ofDatabase('orders'), () => 0.1);
     const readings = await read(monitored({ cloudSql: 'orders', delay: '2m' }));
-    expect(readings['cloudSql.cpu']!.missing).toContain('raise monitoring.delay');
+    expect(valuesOf(readings['cloudSql.cpu']!)).toContain('raise monitoring.delay');
   });
 });
 

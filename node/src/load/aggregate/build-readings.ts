@@ -1,6 +1,7 @@
 import { groupBy } from '../../lib/collections.ts';
+import { formatShare } from '../../lib/text/format-number.ts';
 import { readingOf } from '../judge/thresholds/index.ts';
-import { figuresOfSamples, type MetricSample, type Reading } from '../measure/metrics/readings.ts';
+import { coverageOf, figuresOfSamples, type MetricSample, type Reading } from '../measure/metrics/readings.ts';
 import { queryOf } from '../plan/monitoring.ts';
 import type { MetricPeriod, MetricReport, RunPeriod, RunReport } from '../result/schema/report.ts';
 import { noFigures } from './build-metrics.ts';
@@ -24,7 +25,8 @@ export function withReadings<Report extends Parts>(report: Report, input: Report
 }
 
 /** Returns the metric with the samples of all its series, and then each series if it has several. */
-function rowsOf(metric: MetricReport, { series, ...about }: Reading, durationMs: number): readonly MetricReport[] {
+function rowsOf(metric: MetricReport, reading: Reading, durationMs: number): readonly MetricReport[] {
+  const { series, gaps: _gaps, unchecked: _unchecked, ...about } = reading;
   const { name, type, better } = metric;
   const figuresOf = (samples: readonly MetricSample[]): Omit<MetricReport, 'name' | 'type'> => ({
     ...(figuresOfSamples(samples) ?? noFigures),
@@ -33,7 +35,7 @@ function rowsOf(metric: MetricReport, { series, ...about }: Reading, durationMs:
   const all = series.flatMap(({ samples }) => samples).sort(([one], [other]) => one - other);
   const parts = series.filter(({ labels }) => labels !== '');
   return [
-    { ...metric, ...about, ...figuresOf(all) },
+    { ...metric, ...about, ...coverageIn(reading, durationMs), ...figuresOf(all) },
     ...parts.map(({ labels, samples }) => ({
       name: name + labels,
       type,
@@ -42,6 +44,20 @@ function rowsOf(metric: MetricReport, { series, ...about }: Reading, durationMs:
       ...figuresOf(samples),
     })),
   ];
+}
+
+function coverageIn(reading: Reading, durationMs: number): Pick<MetricReport, 'coverage' | 'missing' | 'notes'> {
+  const { gaps, unchecked, notes = [] } = reading;
+  if (gaps === undefined || reading.missing !== undefined) return {};
+  const { share, ...why } = coverageOf(reading, 0, durationMs);
+  if (unchecked !== undefined) return { ...why, notes: [`its coverage is unchecked, because ${unchecked}`, ...notes] };
+  // Rounding down keeps a small gap from reading as 100 %.
+  const coverage = Math.floor(1_000 * share + 1e-6) / 1_000;
+  return {
+    ...why,
+    coverage,
+    ...(coverage < 1 && { notes: [`samples cover ${formatShare(coverage, 1)} of the load`, ...notes] }),
+  };
 }
 
 function periodOf(samples: readonly MetricSample[] = []): MetricPeriod {

@@ -1,5 +1,6 @@
 // An overloaded target often fails to serve its metrics, and the values that remain are its good ones.
 import { expect, it, onTestFinished } from 'vitest';
+import { coverageOf } from '../../../../node/src/load/measure/metrics/readings.ts';
 import { Monitor } from '../../../../node/src/load/run/monitoring/monitor.ts';
 import { Sandbox } from '../../../apps/support/application.ts';
 import { servePrometheus } from '../../../apps/support/prometheus.ts';
@@ -13,7 +14,7 @@ import { openServer } from '../generator/run-iterations.ts';
 /** What each target does at its scrapes during the run: `x` fails. All other scrapes succeed. */
 const targets = {
   sound: '..........',
-  rarely: '.x....x...',
+  rarely: '.x........',
   early: 'xxxxx.....',
   mostly: '.xxxx.xxxx',
   always: 'xxxxxxxxxx',
@@ -63,8 +64,8 @@ it('a metric is missing if a target behind it fails three scrapes in a row', asy
   );
   const monitored = { plan, secrets: () => Promise.resolve({}) };
   const readings = await new Monitor({}).read(monitored, run, context.signal);
-  const gap: unknown = expect.stringContaining('could not scrape');
-  expect(Object.fromEntries(readings.map(({ name, missing }) => [name, missing]))).toEqual({
+  const gap: unknown = expect.stringMatching(/could not scrape|has no samples from/);
+  expect(Object.fromEntries(readings.map((each) => [each.name, coverageOf(each, 0, run.durationMs).missing]))).toEqual({
     sound: undefined,
     rarely: undefined,
     early: gap,

@@ -84,6 +84,36 @@ it.each([
   expect([report.verdict, report.totals]).toEqual([whole.verdict, whole.totals]);
 });
 
+it('fails a threshold only for the gaps in its own time, and says how much is covered', () => {
+  const reportWith = (more: Partial<Reading>) =>
+    reportOf({ ...one, ...more }, 'max < 10', 'max < 10, to: 1s', 'max < 10, from: 2s');
+  const factsOf = ({ thresholds, metrics }: ReturnType<typeof reportOf>) => {
+    const { coverage, missing, notes } = metrics!.find(({ name }) => name === 'cpu')!;
+    return [thresholds!.map(({ passed }) => passed), coverage, missing, notes];
+  };
+  const gap = { fromMs: 0, toMs: durationMs / 20 };
+  const notes = ['samples cover 95.0 % of the load'];
+  expect(factsOf(reportWith({ gaps: [] }))).toEqual([[true, true, true], 1, undefined, undefined]);
+  expect(factsOf(reportWith({ gaps: [{ ...gap, reason: 'why' }] }))).toEqual([
+    [false, false, true],
+    0.95,
+    'why',
+    notes,
+  ]);
+  expect(factsOf(reportWith({ gaps: [{ ...gap, isBrief: true }] }))).toEqual([
+    [true, false, true],
+    0.95,
+    undefined,
+    notes,
+  ]);
+  expect(factsOf(reportWith({ gaps: [], unchecked: 'of that' }))).toEqual([
+    [true, true, true],
+    undefined,
+    undefined,
+    ['its coverage is unchecked, because of that'],
+  ]);
+});
+
 it('takes the worst series of a baseline, and none that is incomplete', () => {
   const { baselineThresholds } = planWith('mean <= baseline', 'mean >= baseline');
   expect(baselineThresholds!.map((each) => baselineValue(each, reportOf(two)))).toMatchObject([

@@ -153,5 +153,5 @@ it.each([
   ['vector(1)', [], 0],
   ['sum(a) default 0', [], 0],
 ])('finds what %s reads', (query, selectors, windowMs) => {
-  expect(partsOf(query)).toEqual({ selectors, windowMs });
+  expect(partsOf(query)).toMatchObject({ selectors, windowMs });
 });

@@ -1,4 +1,4 @@
-import { figuresOfSamples, type Reading } from '../../measure/metrics/readings.ts';
+import { coverageOf, figuresOfSamples, type Reading } from '../../measure/metrics/readings.ts';
 import { isUpperLimit, type Threshold } from '../../plan/thresholds.ts';
 import type { ThresholdReport } from '../../result/schema/report.ts';
 
@@ -16,10 +16,12 @@ export const worstOf = <Item extends { readonly value: number }>(
 /** Like `measure`, for a metric with a query. A threshold holds for each series, so the worst one decides. */
 export function measureReading(
   threshold: Threshold,
-  { name, series, missing }: Reading,
+  reading: Reading,
   durationMs: number,
 ): Pick<ThresholdReport, 'actual' | 'series' | 'missing'> {
   const { fromMs = 0, toMs = Infinity, statistic } = threshold;
+  const { name, series } = reading;
+  const { missing } = coverageOf(reading, fromMs, Math.min(toMs, durationMs));
   // The first sample after the load describes its last seconds.
   const untilMs = toMs < durationMs ? toMs : Infinity;
   const values = series.flatMap(({ labels, samples }) => {

@@ -16,6 +16,17 @@ export type MetricSample =
   | readonly [atMs: number, value: number]
   | readonly [atMs: number, last: number, count: number, sum: number, min: number, max: number];
 
+/** A time of the load that no sample covers. A brief one is two lost samples at most, before the end of the load. */
+const gapShape = z
+  .strictObject({
+    fromMs: number,
+    toMs: number,
+    reason: z.string().exactOptional(),
+    isBrief: z.literal(true).exactOptional(),
+  })
+  .readonly();
+export type Gap = z.output<typeof gapShape>;
+
 export const readingShape = z
   .strictObject({
     name: z.string(),
@@ -23,12 +34,57 @@ export const readingShape = z
     series: z.array(z.strictObject({ labels: z.string(), samples: z.array(sample).readonly() }).readonly()).readonly(),
     /** The time between two samples, or the window of the query if that is longer. */
     resolutionMs: number.exactOptional(),
-    /** Why the values do not cover the run. */
+    /** Why no threshold can be judged, whatever its time. */
     missing: z.string().exactOptional(),
+    /** Omitted by releases up to 0.9, which counted a gap as `missing`. */
+    gaps: z.array(gapShape).readonly().exactOptional(),
+    /** Why it may have further gaps. */
+    unchecked: z.string().exactOptional(),
     notes: z.array(z.string()).readonly().exactOptional(),
   })
   .readonly();
 export type Reading = z.output<typeof readingShape>;
+
+/** Joins gaps that overlap, and all after the first `most`. */
+function joined(gaps: readonly Gap[], most = Infinity): readonly Gap[] {
+  const all: Gap[] = [];
+  for (const gap of gaps.toSorted((one, other) => one.fromMs - other.fromMs)) {
+    const last = all.at(-1);
+    if (last === undefined || (gap.fromMs > last.toMs && all.length < most)) all.push(gap);
+    else all[all.length - 1] = { ...last, toMs: Math.max(last.toMs, gap.toMs) };
+  }
+  return all;
+}
+
+/** Returns gaps that cover at least the same time of the load, and are few enough for the log. */
+export function joinedGaps(gaps: readonly Gap[], durationMs: number): readonly Gap[] {
+  const ofLoad = gaps.map((gap) => ({ ...gap, toMs: Math.min(gap.toMs, durationMs) }));
+  const long = ofLoad.filter(({ isBrief }) => !isBrief);
+  const brief = ofLoad.flatMap(({ fromMs, toMs, isBrief }) => (isBrief ? { fromMs, toMs, isBrief } : []));
+  return [...joined(long, 10), ...joined(brief, 200)];
+}
+
+const minCoverage = 0.8;
+
+/**
+ * The rule of coverage: returns the share of a time of the load that samples cover, and why that is not enough, unless
+ * all its gaps are brief, and take a fifth of it at most.
+ */
+export function coverageOf(
+  { gaps = [], missing }: Reading,
+  fromMs: number,
+  toMs: number,
+): { readonly share: number; readonly missing?: string } {
+  const inside = gaps
+    .map((gap) => ({ ...gap, fromMs: Math.max(fromMs, gap.fromMs), toMs: Math.min(toMs, gap.toMs) }))
+    .filter((gap) => gap.fromMs < gap.toMs);
+  const share = 1 - sumBy(joined(inside), (gap) => (gap.toMs - gap.fromMs) / (toMs - fromMs));
+  const why =
+    missing ??
+    inside.find(({ isBrief }) => !isBrief)?.reason ??
+    (share < minCoverage ? 'samples cover less than four fifths of its time' : undefined);
+  return { share: Math.max(0, share), ...(why !== undefined && { missing: why }) };
+}
 
 /** Sums up samples, which must be in order. Returns null if there are none. */
 export function figuresOfSamples(samples: readonly MetricSample[]): (MetricPeriod & { readonly last: number }) | null {

@@ -57,7 +57,9 @@ export const metric = metricFigures.extend({
   seriesOf: optional(text),
   /** The time between two samples of a query, or the window of the query if that is longer. */
   resolutionMs: optional(amount),
-  /** Why the values of a query do not cover the run, so that its thresholds fail. */
+  /** The share of the load that the samples behind a query cover. Omitted if tutti could not check that. */
+  coverage: optional(amount),
+  /** Why the values of a query do not cover the run, so that a threshold on all of it fails. */
   missing: optional(text),
   /** What else to know about the values of a query, such as a late first sample. */
   notes: optional(list(text)),

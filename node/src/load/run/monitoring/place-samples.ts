@@ -1,209 +1,193 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { clockTime, formatCount, formatCounted, formatRunTime } from '../../../lib/text/format-number.ts';
+import { clockTime, formatRunTime } from '../../../lib/text/format-number.ts';
 import { formatDurationMs } from '../../../lib/text/units.ts';
-import { medianOf, stretchesOf } from '../../judge/course/index.ts';
-import type { MetricSample, Reading } from '../../measure/metrics/readings.ts';
+import { stretchesOf } from '../../judge/course/index.ts';
+import { type Gap, joinedGaps, type MetricSample, type Reading } from '../../measure/metrics/readings.ts';
 import { planLimits } from '../../plan/limits.ts';
+import {
+  type Frame,
+  gapOf,
+  gapsAmong,
+  gapsIn,
+  silenceIn,
+  staleIn,
+  timeText,
+  type Track,
+  trackOf,
+} from './find-gaps.ts';
+import type { QueryParts } from './promql.ts';
 import type { AnsweredSeries } from './query-range.ts';
 
 // A server repeats its last sample at each step for up to five minutes. So the steps of a result say neither when a
 // value was measured, nor that the end of the run has arrived. The times of the samples behind the query say both.
 
-/** The times, in seconds, of the newest and the oldest sample that one selector of the query had at each step. */
-export interface SampleTimes {
-  readonly newest: readonly AnsweredSeries[];
-  readonly oldest: readonly AnsweredSeries[];
-}
+export type SampleTimes = Readonly<Record<'newest' | 'oldest', readonly AnsweredSeries[]>>;
 
+/** What a source has answered, in run time. */
 export interface Answers {
   readonly series: readonly AnsweredSeries[];
-  /** Empty if the server does not tell them. */
+  /** For each selector of the query. Empty if the server does not tell them. */
   readonly times: readonly SampleTimes[];
-  readonly windowMs: number;
-  /** The time between two steps of the answers. Without it, failed scrapes look like rare ones. */
-  readonly stepMs?: number;
+  /** The times of the server's successful scrapes, if they are needed and known. */
+  readonly scrapes: SampleTimes | undefined;
+  readonly silent: readonly AnsweredSeries[];
 }
-
-export interface QueriedRun {
-  /** By the clock of the server. */
-  readonly startUnixMs: number;
-  readonly durationMs: number;
-  /** How often the source is assumed to take samples, if it does not tell their times. */
-  readonly sampleMs: number;
-}
-
-/** A series may lack this many samples in a row. An overloaded target often fails to serve its metrics. */
-export const maxLostSamples = 2;
 
 /** A function such as `rate` gives nothing unless its window holds two samples. */
 export const noSeriesAdvice = (windowMs: number): string =>
   `check the names in its query${windowMs > 0 ? `, and that its window of ${formatDurationMs(windowMs)} holds several scrapes` : ''}`;
 
-interface PlacedReading extends Reading {
-  /** Whether no later answer could add to it. */
-  readonly isWhole: boolean;
-  /** The usual time between two samples, or 0 if that is unknown. */
-  readonly intervalMs: number;
-}
-
-/** Places each value at the time of its sample. */
-export function readingFrom(name: string, answers: Answers, run: QueriedRun): PlacedReading {
-  const { times, windowMs } = answers;
-  const hasSamples = times.some(({ newest }) => newest.length > 0);
-  if (answers.series.length === 0) {
-    const missing =
-      hasSamples && windowMs > 0
-        ? `its query gives no series, although there are samples; make its window of ${formatDurationMs(windowMs)} three times as long as the time between two scrapes`
-        : `it has no series; ${noSeriesAdvice(0)}`;
-    return { name, series: [], missing, isWhole: false, intervalMs: 0 };
-  }
+/** Places each value at the time of its sample. `isWhole` says that no later answer could add to the reading. */
+export function readingFrom(
+  name: string,
+  parts: QueryParts,
+  answers: Answers,
+  frame: Frame,
+): Reading & { readonly isWhole: boolean } {
+  const { durationMs, windowMs } = frame;
+  const scrapes = answers.scrapes && trackBehind({}, answers.scrapes, frame);
   const labels = distinctLabels(answers.series);
+  const tracked = answers.series.map((each) => answers.times.map((times) => trackBehind(each.labels, times, frame)));
+  const usualMs = Math.max(0, ...tracked.flat().map((each) => each.intervalMs)) || scrapes?.intervalMs;
+  const intervalMs = usualMs || frame.sampleMs;
   const placed = answers.series
-    .map((each, at) => ({ ...place(each, answers, run), labels: labels[at]! }))
+    .map(({ values }, at) => ({ ...place(values, tracked[at]!, scrapes, intervalMs, frame), labels: labels[at]! }))
     .sort((one, other) => (one.labels < other.labels ? -1 : 1));
-  const intervalMs = Math.max(...placed.map((each) => each.intervalMs));
+  const times = placed.flatMap(({ samples }) => samples.map(([atMs]) => atMs)).sort((one, other) => one - other);
+  // Within one interval, each instance has had the sample that describes the end of the load.
+  const endMs = (times.find((atMs) => atMs >= durationMs) ?? Infinity) + intervalMs;
+  const server = scrapes ? serverGaps(scrapes, frame) : [];
+  const found = [
+    ...answers.silent.flatMap((each) => silenceIn(each, intervalMs, frame)),
+    ...placed.flatMap(({ labels: own, tracks, samples }) => {
+      const subject = own ? `its series ${own}` : 'it';
+      return [
+        ...tracks.flatMap((track, at) => [
+          ...gapsIn(track, frame, `${subject} has no samples`, { server, mayLack: parts.mayLackSeries }),
+          ...staleIn(track, frame, parts.repeated.has(parts.selectors[at]!)),
+        ]),
+        ...(tracks.length > 0
+          ? []
+          : gapsAmong(
+              samples.map(([atMs]) => atMs),
+              intervalMs,
+              frame,
+              `${subject} has no values`,
+            )),
+        ...oddValuesIn(samples, subject, intervalMs, durationMs),
+      ];
+    }),
+    ...gapsAmong(times, intervalMs, frame, 'it has no values'),
+  ].filter(({ fromMs, toMs }) => fromMs < Math.min(toMs, durationMs));
+  const series = placed
+    .map((each) => ({ labels: each.labels, samples: numbersIn(each.samples.filter(([atMs]) => atMs < endMs)) }))
+    .filter(({ samples }) => samples.length > 0);
+  const firstMs = Math.min(...series.map(({ samples }) => samples[0]![0]));
   const resolutionMs = 1_000 * Math.round(Math.max(intervalMs, windowMs) / 1_000);
-  const series = placed.map((each) => ({ labels: each.labels, samples: numbersIn(each.samples) }));
-  const about = (text: (each: Placed) => string | null): readonly string[] =>
-    placed.flatMap(
-      (each) => text(each)?.replace(/^it/, () => (each.labels ? `its series ${each.labels}` : 'it')) ?? [],
-    );
-  const hasNumbers = series.some(({ samples }) => samples.length > 0);
-  const [missing = hasNumbers ? undefined : 'all its values are NaN'] = about(
-    (each) => gapIn(each) ?? unseenLoad(each, run.durationMs + windowMs) ?? nanGapIn(each, run.durationMs),
-  );
+  const unmatched = parts.selectors
+    .filter((_, at) => answers.times[at]?.newest.length === 0)
+    .map((each) => clip(each, 120));
+  if (placed.length === 0)
+    return { name, series, missing: whyEmpty(unmatched[0], answers.times, frame), isWhole: false };
+  const unseen =
+    series.length > 0
+      ? 'it was not sampled during the load; run for longer, or scrape more often'
+      : times.length > 0
+        ? 'all its values are NaN'
+        : 'it has no sample from the time of the run';
+  const gaps = firstMs < durationMs + windowMs ? found : [...found, gapOf(0, durationMs, 0, unseen)];
   const notes = [
-    ...about(lateStartOf).slice(0, 1),
-    ...(hasNumbers ? about(nanCountOf).slice(0, 1) : []),
-    ...(times.length > 0 && !hasSamples ? ['no series matches the names in its query'] : []),
-    ...(run.durationMs < 2 * resolutionMs
-      ? [
-          `the run is too short for its resolution of ${formatRunTime(resolutionMs)}, so its values include the time around the run`,
-        ]
-      : []),
-  ];
+    gaps.find(({ isBrief }) => isBrief)?.reason,
+    firstMs > 1.5 * intervalMs + 1_000 && firstMs < Infinity && `it has no sample before ${clockTime(firstMs)}`,
+    unmatched[0] && `no series matches ${unmatched[0]}`,
+    parts.hasUnknownWindow && 'it reads a recording rule, which may look back further than the load lasted',
+    durationMs < 2 * resolutionMs &&
+      `the run is too short for its resolution of ${formatRunTime(resolutionMs)}, so its values include the time around the run`,
+  ].filter((note) => typeof note === 'string');
   return {
     name,
     series,
     ...(resolutionMs > 0 && { resolutionMs }),
-    ...(missing !== undefined && { missing }),
+    gaps: joinedGaps(gaps, durationMs),
     ...(notes.length > 0 && { notes }),
-    isWhole: placed.every(({ reach }) => reach === 'all'),
-    intervalMs,
+    isWhole: placed.every(({ wholeMs }) => wholeMs < Infinity) && gaps.every(({ toMs }) => toMs < Infinity),
   };
 }
 
-interface Placed {
-  /** In run time, up to the sample that describes the end of the load. */
-  readonly samples: readonly MetricSample[];
-  /** How many of the series behind this one have a sample from after the load. */
-  readonly reach: 'none' | 'some' | 'all';
-  /** The usual time between two samples of one of those. */
-  readonly intervalMs: number;
-  /** The time of the last sample before the run, if the source tells it. */
-  readonly beforeMs?: number;
-}
-
-function place(series: AnsweredSeries, { times: all, stepMs: everyMs }: Answers, run: QueriedRun): Placed {
-  const { startUnixMs, durationMs, sampleMs } = run;
-  const times = all.map(({ newest, oldest }) => ({ newest: behind(series, newest), oldest: behind(series, oldest) }));
-  if (!times.some(({ newest }) => newest.some(hasOwnTimes))) {
-    const steps = [...series.values].map(([ms, value]) => [ms - startUnixMs, value] as const);
-    const samples = steps.filter(([atMs]) => atMs >= 0 && atMs <= durationMs + sampleMs);
-    return { samples, reach: steps.at(-1)![0] >= durationMs ? 'some' : 'none', intervalMs: sampleMs };
-  }
-  const timesAt = (stepMs: number, groups: readonly AnsweredSeries[]): readonly number[] =>
-    groups.flatMap(({ values }) => (values.has(stepMs) ? Math.round(values.get(stepMs)! * 1_000 - startUnixMs) : []));
+/** Returns the samples from the start of the load to `wholeMs`, the first step at which all behind them are from after it. */
+function place(
+  values: AnsweredSeries['values'],
+  tracks: readonly Track[],
+  scrapes: Track | undefined,
+  intervalMs: number,
+  { durationMs, stepMs, lastStepMs }: Frame,
+): { readonly samples: readonly MetricSample[]; readonly tracks: readonly Track[]; readonly wholeMs: number } {
+  const isWholeAt = (ms: number): boolean =>
+    tracks.length > 0 && tracks.every(({ oldest }) => (oldest.get(ms) ?? scrapes?.oldest.get(ms) ?? 0) >= durationMs);
+  let wholeMs = Infinity;
+  for (let ms = lastStepMs; ms >= durationMs; ms -= stepMs) if (isWholeAt(ms)) wholeMs = ms;
   const samples: MetricSample[] = [];
-  const intervals: number[] = [];
-  const untilFailures: number[] = [];
-  const groups = times.flatMap(({ newest }) => newest);
-  const ends = everyMs === undefined ? [] : endsOf(groups, everyMs).map((ms) => ms - startUnixMs);
-  let [newestMs, oldestMs, beforeMs, reachedAt] = [-Infinity, NaN, -Infinity, 0];
-  const ending = (reach: Placed['reach'], kept = samples): Placed => ({
-    samples: kept,
-    reach,
-    intervalMs: medianOf(intervals.filter((ms) => ms > 0)) || medianOf(untilFailures.filter((ms) => ms > 0)) || 0,
-    beforeMs,
-  });
-  for (const [stepMs, value] of series.values) {
-    const ofSelectors = times.map(({ newest }) => Math.max(...timesAt(stepMs, newest))).filter(Number.isFinite);
-    const atMs = Math.max(...ofSelectors);
-    if (atMs <= newestMs) continue;
-    // A failed scrape ends the series at once, and the gap that follows must not count as the usual interval.
-    const failedMs = ends.find((ms) => ms > newestMs) ?? Infinity;
-    if (failedMs < atMs) untilFailures.push(failedMs - oldestMs);
-    // Several targets are scraped in turn, and the new sample replaces the oldest one.
-    else intervals.push(atMs - oldestMs);
-    [newestMs, oldestMs] = [atMs, Math.min(...times.flatMap(({ oldest }) => timesAt(stepMs, oldest)))];
-    if (atMs >= 0) samples.push([atMs, value]);
-    else beforeMs = atMs;
-    if (oldestMs >= durationMs) return ending('all');
-    if (Math.min(...ofSelectors) >= durationMs) reachedAt ||= samples.length;
+  for (const [ms, value] of values) {
+    const known = tracks.flatMap(({ newest }) => newest.get(ms) ?? []);
+    const [atMs, lastMs] = [known.length > 0 ? Math.max(...known) : ms, samples.at(-1)?.[0] ?? -Infinity];
+    // A value that the query itself supplies must weigh no more in a mean than one that was scraped.
+    const isDue = known.length > 0 || tracks.length === 0 || ms === wholeMs || ms > lastMs + intervalMs - stepMs / 2;
+    if (isDue && atMs > lastMs && atMs >= 0 && ms <= wholeMs) samples.push([atMs, value]);
   }
-  if (reachedAt === 0) return ending('none');
-  // An instance that has gone never gets another sample. All others have had theirs within one interval.
-  const untilMs = samples[reachedAt - 1]![0] + Math.min(sampleMs, ending('some').intervalMs);
-  return ending(
-    'some',
-    samples.filter(([atMs]) => atMs < untilMs),
-  );
+  return { samples, tracks, wholeMs };
 }
 
-/** Returns the first step of each time in which none of the groups has a sample. */
-function endsOf(groups: readonly AnsweredSeries[], stepMs: number): readonly number[] {
-  const steps = new Set(groups.flatMap(({ values }) => [...values.keys()]));
-  return [...steps].flatMap((ms) => (steps.has(ms + stepMs) ? [] : ms + stepMs)).sort((one, other) => one - other);
+/** Follows the groups of samples from which a series was computed, or all if the query has changed its labels. */
+function trackBehind(labels: AnsweredSeries['labels'], { newest, oldest }: SampleTimes, frame: Frame): Track {
+  const edgeOf = (groups: readonly AnsweredSeries[], edge: typeof Math.max): ReadonlyMap<number, number> => {
+    const own = groups.filter((group) => Object.entries(group.labels).every(([name, value]) => labels[name] === value));
+    const times = new Map<number, number>();
+    for (const { values } of own.length > 0 ? own : groups)
+      for (const [ms, atMs] of values) times.set(ms, edge(atMs, times.get(ms) ?? atMs));
+    return new Map([...times].sort(([one], [other]) => one - other));
+  };
+  return trackOf(edgeOf(newest, Math.max), edgeOf(oldest, Math.min), frame);
 }
 
-/** Some servers give each step as the time of its sample. */
-const hasOwnTimes = ({ values }: AnsweredSeries): boolean =>
-  [...values].some(([stepMs, secs]) => Math.round(secs * 1_000) !== stepMs);
-
-/** Returns the groups of samples from which a series was computed, or all if the query has changed its labels. */
-function behind({ labels }: AnsweredSeries, groups: readonly AnsweredSeries[]): readonly AnsweredSeries[] {
-  const own = groups.filter((group) => Object.entries(group.labels).every(([name, value]) => labels[name] === value));
-  return own.length > 0 ? own : groups;
+function serverGaps({ newest, intervalMs }: Track, frame: Frame): readonly Gap[] {
+  const times = [-Infinity, ...new Set(newest.values())].sort((one, other) => one - other);
+  const lack = 'it has no samples, and nothing shows that the server scraped';
+  if (newest.size === 0) return [gapOf(0, Infinity, 0, `${lack} before its first one`)];
+  return gapsAmong(times, intervalMs, frame, lack);
 }
-
-function gapIn({ samples, reach, intervalMs, beforeMs = -Infinity }: Placed): string | null {
-  if (samples.length === 0) return 'it has no sample from the time of the run';
-  if (reach === 'none')
-    return `it ends at ${clockTime(samples.at(-1)![0])}, before the load did; if its values come late, raise monitoring.delay`;
-  // A series that was there when the load began does not start late: it is interrupted.
-  const times = [...(beforeMs > -2 * intervalMs ? [beforeMs] : []), ...samples.map(([atMs]) => atMs)];
-  const isAfterGap = (atMs: number, at: number): boolean =>
-    at > 0 && intervalMs > 0 && atMs - times[at - 1]! > (maxLostSamples + 1.5) * intervalMs;
-  const at = times.findIndex(isAfterGap);
-  return at < 0 ? null : `it has no samples from ${clockTime(Math.max(0, times[at - 1]!))} to ${clockTime(times[at]!)}`;
-}
-
-/** A sample from after the load says nothing about it, unless the query looks back that far. */
-const unseenLoad = ({ samples }: Placed, untilMs: number): string | null =>
-  samples[0]![0] >= untilMs ? 'it was not sampled during the load; run for longer, or scrape more often' : null;
 
 /** A quantile or a ratio is NaN while a target that hangs completes nothing. Before its first number, it is just late. */
-function nanGapIn({ samples }: Placed, durationMs: number): string | null {
+function oddValuesIn(
+  samples: readonly MetricSample[],
+  subject: string,
+  intervalMs: number,
+  durationMs: number,
+): readonly Gap[] {
   const first = samples.findIndex(([, value]) => !Number.isNaN(value));
-  const gap = stretchesOf(samples, ([atMs, value], at) => at > first && atMs < durationMs && Number.isNaN(value)).find(
-    ({ length }) => length > maxLostSamples,
-  );
-  return first >= 0 && gap ? `it is NaN from ${clockTime(gap[0]![0])} to ${clockTime(gap.at(-1)![0])}` : null;
+  const isLost = ([atMs, value]: MetricSample, at: number): boolean =>
+    Number.isNaN(value) ? first >= 0 && at > first && atMs < durationMs : !Number.isFinite(value);
+  return stretchesOf(samples, isLost).map((stretch) => {
+    const [fromMs, toMs] = [stretch[0]![0], stretch.at(-1)![0]];
+    const isInfinite = stretch.some(([, value]) => !Number.isNaN(value));
+    const reason = `${subject} is ${isInfinite ? 'infinite, as after a division by zero,' : 'NaN'} ${timeText(fromMs, toMs)}`;
+    return gapOf(fromMs - intervalMs, toMs + 1, intervalMs, reason, isInfinite);
+  });
 }
 
-function nanCountOf({ samples }: Placed): string | null {
-  const count = samples.filter(([, value]) => Number.isNaN(value)).length;
-  return count > 0 ? `it is NaN in ${formatCount(count)} of ${formatCounted(samples.length, 'sample')}` : null;
+function whyEmpty(unmatched: string | undefined, times: readonly SampleTimes[], frame: Frame): string {
+  if (unmatched !== undefined)
+    return `it has no series, because none matches ${unmatched}; check the names, and if that series exists only after its first event, end the query with "or vector(0)"`;
+  if (times.length === 0) return `it has no series; ${noSeriesAdvice(frame.windowMs)}`;
+  const advice =
+    frame.windowMs > 0 && times.some((each) => frame.windowMs < 2 * trackBehind({}, each, frame).intervalMs)
+      ? `make its window of ${formatDurationMs(frame.windowMs)} three times as long as the time between two scrapes`
+      : 'leave a comparison such as "> 500" to the threshold, and check that the labels on both sides of an operator match';
+  return `its query gives no series, although there are samples; ${advice}`;
 }
 
-function lateStartOf({ samples: [first], intervalMs }: Placed): string | null {
-  return first && first[0] > 1.5 * intervalMs + 1_000 ? `it has no sample before ${clockTime(first[0])}` : null;
-}
-
-/** JSON has neither NaN nor infinite numbers. */
 const numbersIn = (samples: readonly MetricSample[]): readonly MetricSample[] =>
   samples
-    .filter(([, value]) => !Number.isNaN(value))
+    .filter(([, value]) => Number.isFinite(value))
     .map(([atMs, value]) => [atMs, Math.max(-planLimits.metricValue, Math.min(planLimits.metricValue, value))]);
 
 /** Names each series by the labels in which it differs from the others. */
@@ -230,5 +214,6 @@ export function withZeros(reading: Reading, other: Reading): Reading {
     .map(([atMs]) => [atMs, 0] as const);
   const all = [...own, ...zeros].sort(([one], [next]) => one - next);
   const { resolutionMs = other.resolutionMs } = reading;
-  return { name: reading.name, series: [{ labels: '', samples: all }], ...(resolutionMs && { resolutionMs }) };
+  const series = [{ labels: '', samples: all }];
+  return { ...other, name: reading.name, series, ...(resolutionMs && { resolutionMs }) };
 }

@@ -1,81 +1,130 @@
+import { groupBy } from '../../../lib/collections.ts';
 import { formatCount } from '../../../lib/text/format-number.ts';
 import { type MetricQuery, monitoringLimits } from '../../plan/monitoring.ts';
-import { failedScrapesIn, failedScrapesQuery } from './failed-scrapes.ts';
-import { type QueriedRun, readingFrom, type SampleTimes } from './place-samples.ts';
+import { lookbackMs, silenceQuery } from './find-gaps.ts';
+import { readingFrom, type SampleTimes } from './place-samples.ts';
 import { partsOf } from './promql.ts';
 import { type AnsweredSeries, type MetricSource, QueryFailure, queryRange, type QueryRange } from './query-range.ts';
 
 /** Each selector costs two further requests. */
 const maxSelectors = 5;
 
-/** Evaluates a metric's query. Rejects with a `QueryFailure`, also if it gives too many series. */
+interface QueriedRun {
+  /** By the clock of the server. */
+  readonly startUnixMs: number;
+  readonly durationMs: number;
+  /** How often the source is assumed to take samples, if it does not tell their times. */
+  readonly sampleMs: number;
+  readonly range: QueryRange;
+  readonly isPrometheus?: boolean;
+}
+
+/** Evaluates a metric's query. Rejects with a `QueryFailure`, also if it gives too many series at one time. */
 export const askFor: typeof queryRange = async (...request) => {
   const answer = await queryRange(...request);
-  const { length } = answer.series;
-  if (length <= monitoringLimits.series) return answer;
+  const all = answer.series.filter(({ values }) => values.size > 0);
+  const series = all.length > monitoringLimits.series ? byRank(all) : all;
+  if (series.length <= monitoringLimits.series) return { ...answer, series };
   throw new QueryFailure(
-    `its query gives ${formatCount(length)} series, and at most ${monitoringLimits.series} are allowed; aggregate them, as with sum by (job) (...)`,
+    `its query gives ${formatCount(series.length)} series, and at most ${monitoringLimits.series} are allowed; aggregate them, as with sum by (job) (...)`,
   );
 };
 
-/** Reads what a source has of a metric for a run so far. Rejects like `askFor`. */
+/** The members of `topk` change, so that a run has more series than any of its moments. */
+function byRank(series: readonly AnsweredSeries[]): readonly AnsweredSeries[] {
+  const ranks: Map<number, number>[] = [];
+  const points = series.flatMap(({ values }) => [...values]).sort(([a, one], [b, other]) => a - b || other - one);
+  for (const [ms, own] of groupBy(points, ([stepMs]) => stepMs))
+    own.forEach(([, value], at) => (ranks[at] ??= new Map()).set(ms, value));
+  return ranks.map((values, at) => ({ labels: { rank: String(at + 1) }, values }));
+}
+
+/** Reads what a source has of a metric for a run so far. Rejects like `askFor`, but not for a query that tutti adds. */
 export async function readMetric(
   source: MetricSource,
   { name, query }: MetricQuery,
-  { range, isPrometheus, ...run }: QueriedRun & { readonly range: QueryRange; readonly isPrometheus?: boolean },
+  { range, isPrometheus, startUnixMs, ...run }: QueriedRun,
   signal: AbortSignal,
-): Promise<Omit<ReturnType<typeof readingFrom>, 'intervalMs'>> {
-  const { selectors, windowMs } = partsOf(query);
-  const ask = (): ReturnType<typeof askFor> => askFor(source, query, range, signal);
-  const labels = groupingLabels((await ask()).series);
-  const times = await sampleTimes(selectors.length > maxSelectors ? [] : selectors, async (edge, selector) => {
-    const ofTimes = `${edge} by (${labels.join(',')}) (timestamp(${selector}))`;
-    return (await queryRange(source, ofTimes, range, signal)).series;
-  });
+): Promise<ReturnType<typeof readingFrom>> {
+  const parts = partsOf(query);
+  const selectors = parts.selectors.length > maxSelectors ? [] : parts.selectors;
+  const { stepMs } = range;
+  const inRunTime = (series: readonly AnsweredSeries[], of: (value: number) => number): readonly AnsweredSeries[] =>
+    series.map(({ labels, values }) => ({
+      labels,
+      values: new Map([...values].map(([ms, value]) => [ms - startUnixMs, of(value)])),
+    }));
+  // The time before the load shows the usual interval, and which series are new.
+  const longer = { ...range, startMs: range.startMs - stepMs * Math.ceil(lookbackMs / stepMs) };
+  let failure: QueryFailure | undefined;
+  const askTimes = async (own: string, attempts = 3): Promise<readonly AnsweredSeries[] | undefined> => {
+    try {
+      if (failure !== undefined && failure.kind !== 'final') return undefined;
+      const { series } = await queryRange(source, own, longer, signal);
+      return inRunTime(series, (secs) => Math.round(secs * 1_000 - startUnixMs));
+    } catch (error) {
+      if (!(error instanceof QueryFailure)) throw error;
+      if (error.kind === 'transient' && error.status !== undefined && attempts > 1) return askTimes(own, attempts - 1);
+      failure = error;
+      return undefined;
+    }
+  };
+  const askEdges = async (labels: string, times: string): Promise<SampleTimes | undefined> => {
+    const earlier = failure;
+    const oldest = await askTimes(`min by (${labels}) (${times})`);
+    // Older releases of VictoriaMetrics take such a name only without its quotes.
+    if (oldest === undefined && failure?.kind === 'final' && labels.includes('"')) {
+      failure = earlier;
+      return askEdges(labels.replaceAll('"', ''), times);
+    }
+    const newest = oldest && (await askTimes(`max by (${labels}) (${times})`));
+    return newest && (newest.length === 0 || newest.some(hasOwnTimes)) ? { oldest, newest } : undefined;
+  };
+
+  const first = await askFor(source, query, range, signal);
+  const told: (SampleTimes | undefined)[] = [];
+  for (const each of selectors) told.push(await askEdges(groupingOf(first.series), `timestamp(${each})`));
+  const times = told.every((each) => each !== undefined) ? told : [];
+  const stepsMs = Array.from(
+    { length: (range.endMs - range.startMs) / stepMs + 1 },
+    (_, at) => range.startMs + at * stepMs - startUnixMs,
+  );
+  const isEverAbsent = ({ newest }: SampleTimes): boolean =>
+    newest.length === 0 || newest.some(({ values }) => !stepsMs.every((ms) => values.has(ms)));
+  // A large server takes long to tell the times of all its targets.
+  const up = parts.jobMatcher ? `up{${parts.jobMatcher}}` : 'up';
+  const scrapes =
+    isPrometheus && times.some(isEverAbsent) ? await askEdges('', `timestamp(${up}) and ${up} == 1`) : undefined;
+  const silent = (isPrometheus && selectors.length > 0 && (await askTimes(silenceQuery(selectors, up)))) || [];
   // Samples arrive between the requests. Values that are older than their times would hide the end of the run.
-  const { series, warnings } = await ask();
-  const { intervalMs, ...reading } = readingFrom(name, { series, times, windowMs, stepMs: range.stepMs }, run);
-  const failed =
-    isPrometheus && selectors.length > 0
-      ? await queryRange(source, failedScrapesQuery(selectors), range, signal).catch((error: unknown) => {
-          if (isRefusal(error)) return null;
-          throw error;
-        })
-      : null;
-  const scrapes = failedScrapesIn(failed?.series ?? [], run, { stepMs: range.stepMs, intervalMs });
+  const { series, warnings } = times.length > 0 ? await askFor(source, query, range, signal) : first;
+  const answers = { series: inRunTime(series, (value) => value), times, scrapes, silent };
+  const frame = { ...run, stepMs, lastStepMs: stepsMs.at(-1)!, windowMs: parts.windowMs };
+  const reading = readingFrom(name, parts, answers, frame);
   // Apart from remarks on the query, Prometheus and its relatives warn if one of their stores has not answered.
   const partial = isPrometheus ? warnings.find((text) => !text.startsWith('PromQL ')) : undefined;
   const warned = (text: string | undefined): string | undefined => text && `${source.name} warns: ${text}`;
-  const missing = scrapes.missing ?? reading.missing ?? warned(partial);
-  const notes = [
-    ...(reading.notes ?? []),
-    scrapes.note ?? [],
-    (partial ? undefined : warned(warnings[0])) ?? [],
-  ].flat();
-  const isWhole = reading.isWhole && partial === undefined;
-  return { ...reading, isWhole, ...(missing !== undefined && { missing }), ...(notes.length > 0 && { notes }) };
+  const missing = reading.missing ?? warned(partial);
+  const notes = [...(reading.notes ?? []), (partial ? undefined : warned(warnings[0])) ?? []].flat();
+  const unchecked = failure
+    ? `a query that tutti adds has failed: ${failure.message}`
+    : times.length === 0 && 'tutti cannot learn the times of the samples behind this query';
+  return {
+    ...reading,
+    // A failure that may pass is asked for again until the delay is over.
+    isWhole: reading.isWhole && partial === undefined && (failure === undefined || failure.kind === 'final'),
+    ...(missing !== undefined && { missing }),
+    ...(unchecked && { unchecked }),
+    ...(notes.length > 0 && { notes }),
+  };
 }
 
-const groupingLabels = (series: readonly AnsweredSeries[]): readonly string[] =>
-  [...new Set(series.flatMap(({ labels }) => Object.keys(labels)))].filter((label) => /^[a-z]\w*$/i.test(label));
+/** A name such as `pod.name` needs quotes, which a server without such names would refuse. */
+const groupingOf = (series: readonly AnsweredSeries[]): string =>
+  [...new Set(series.flatMap(({ labels }) => Object.keys(labels)))]
+    .filter((label) => label !== '__name__')
+    .map((label) => (/^[a-z_]\w*$/i.test(label) ? label : JSON.stringify(label)))
+    .join(',');
 
-/** Returns no times if the server refuses to tell them. Prometheus does so for a selector of several metrics. */
-async function sampleTimes(
-  selectors: readonly string[],
-  ask: (edge: 'max' | 'min', selector: string) => Promise<readonly AnsweredSeries[]>,
-): Promise<readonly SampleTimes[]> {
-  const times: SampleTimes[] = [];
-  try {
-    for (const each of selectors) {
-      const oldest = await ask('min', each);
-      times.push({ oldest, newest: await ask('max', each) });
-    }
-    return times;
-  } catch (error) {
-    if (isRefusal(error)) return [];
-    throw error;
-  }
-}
-
-/** Not every server understands the queries that tutti adds to those of the plan. */
-const isRefusal = (error: unknown): boolean => error instanceof QueryFailure && error.kind === 'final';
+/** Some servers give each step as the time of its sample. */
+const hasOwnTimes = ({ values }: AnsweredSeries): boolean => [...values].some(([stepMs, atMs]) => atMs !== stepMs);

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { figuresOfSamples } from '../../../../../node/src/load/measure/metrics/readings.ts';
+import { coverageOf, figuresOfSamples } from '../../../../../node/src/load/measure/metrics/readings.ts';
 import { askTime, checkQueries, readQueries } from '../../../../../node/src/load/run/monitoring/ask-source.ts';
 import { type Scene, scraped, startUnixMs, type Target } from './scraped.ts';
 
@@ -17,7 +17,14 @@ async function read(given: Partial<Scene>, stop = never) {
   const readings = await readQueries(asking, { startUnixMs, sourceStartUnixMs, durationMs: scene.durationMs }, stop);
   const samples = readings[0]!.series[0]?.samples ?? [];
   const waitedMs = asking.clock.nowMs() - scene.durationMs;
-  return { ...readings[0]!, readings, samples, max: figuresOfSamples(samples)?.max, waitedMs };
+  return {
+    ...readings[0]!,
+    ...coverageOf(readings[0]!, 0, scene.durationMs),
+    readings,
+    samples,
+    max: figuresOfSamples(samples)?.max,
+    waitedMs,
+  };
 }
 
 describe('for any targets', () => {
@@ -55,7 +62,7 @@ describe('for any targets', () => {
         });
         // A series that ends before the run is not among the results.
         if (offsets[0]! % everyMs < scene.durationMs - 1_000)
-          expect(missing).toMatch(/ends at .* before the load did|could not scrape/);
+          expect(missing).toMatch(/has no samples after|could not scrape/);
       }),
       { numRuns: 10 },
     );
@@ -75,15 +82,65 @@ it.each([0, 40_000, -3_600_000])(
   },
 );
 
-it('keeps a sum whose instances come and go', async () => {
+it('trusts no sum that goes on counting an instance that has gone, unless its query has a window', async () => {
   const targets = [steady, { ...steady, offsetMs: 9_000, isUp: (ms: number) => ms < 50_000 }];
-  expect(await read({ targets, hasNoMarkers: true })).not.toHaveProperty('missing');
+  expect(await read({ targets, hasNoMarkers: true })).toMatchObject({
+    missing: expect.stringMatching(/after 0:39, and its last value is repeated.*last_over_time/) as string,
+    share: expect.closeTo(39 / 120) as number,
+    resolutionMs: 15_000,
+  });
+  const monitoring = { queries: [{ name: 'x', query: 'sum(last_over_time(x[30s]))' }] };
+  expect(await read({ targets, hasNoMarkers: true, monitoring })).not.toHaveProperty('missing');
+});
+
+it('follows each series of a label with a dot', async () => {
+  const targets = [steady, { ...steady, isUp: (ms: number) => ms < 50_000 }];
+  const monitoring = { queries: [{ name: 'x', query: 'x' }] };
+  const asking = scraped({ targets, durationMs: 120_000, hasNoMarkers: true, monitoring });
+  const get: typeof asking.source.get = async (path, signal) => {
+    const { status, body } = await asking.source.get(path.replace('%22pod.name%22', 'instance'), signal);
+    return { status, body: body.replaceAll('"instance"', '"pod.name"') };
+  };
+  const time = { startUnixMs, durationMs: 120_000 };
+  const [reading] = await readQueries({ ...asking, source: { ...asking.source, get } }, time, never);
+  expect(reading!.series.map(({ samples }) => samples.length)).toEqual([9, 4]);
+  expect(coverageOf(reading!, 0, 120_000).missing).toContain('{pod.name="t1"} has no samples after 0:48');
+});
+
+it.each([400, 429, 503])('judges the values as unchecked if only an added query gets status %d', async (status) => {
+  for (const own of ['timestamp(x)', 'up == 0']) {
+    const reading = await read({ intercept: (query) => (query.includes(own) ? refusal(status) : undefined) });
+    expect([reading.max, reading.missing]).toEqual([1, undefined]);
+    expect(reading.unchecked).toContain(`status ${status}`);
+  }
+});
+
+it('finds the end of one series also without the times of its samples', async () => {
+  const { missing } = await read({
+    targets: [steady, { ...steady, isUp: (ms) => ms < 50_000 }],
+    monitoring: { queries: [{ name: 'x', query: 'x' }] },
+    intercept: (query) => (query.includes('timestamp') ? refusal(422) : undefined),
+  });
+  expect(missing).toContain('{instance="t1"} has no values after 1:0');
+});
+
+it('takes a series without values for none', async () => {
+  const data = { resultType: 'matrix', result: [{ metric: {}, values: [] }] };
+  const intercept = () => ({ status: 200, body: JSON.stringify({ status: 'success', data }) });
+  expect((await read({ intercept })).missing).toContain('it has no series');
+});
+
+it.each([
+  ['job:x:rate5m{a="b"} + x', 'too short for its resolution of 5 min'],
+  ['job:x:sum_irate + x', 'recording rule'],
+])('warns of the window behind %s', async (query, words) => {
+  expect((await read({ monitoring: { queries: [{ name: 'x', query }] } })).notes!.join()).toContain(words);
 });
 
 it.each([
   ['once', 600_000, [33_000, 34_000], { notes: ['Prometheus could not scrape t1 (job a) at 0:33'] }],
   ['twice', 600_000, [33_000, 49_000], { notes: [expect.stringContaining('from 0:33 to 0:48')] }],
-  ['since before the load', 600_000, [-60_000, Infinity], { notes: [expect.stringContaining('when the load began')] }],
+  ['since before the load', 600_000, [-60_000, Infinity], { missing: expect.stringContaining('from 0:00') as string }],
   ['after the sample of the end', 600_000, [610_000, Infinity], {}],
   ['three times', 600_000, [33_000, 64_000], { missing: 'Prometheus could not scrape t1 (job a) from 0:33 to 1:03' }],
   ['in the last second', 600_000, [599_000, Infinity], { missing: expect.stringContaining('at 10:03') as string }],
@@ -102,7 +159,7 @@ it('notices a gap in a source that does not scrape', async () => {
 
 it('takes no sample from after the load for the load, unless its window reaches back', async () => {
   const scene = { targets: [{ ...steady, everyMs: 60_000, offsetMs: 40_000 }], durationMs: 10_000 };
-  expect((await read(scene)).missing).toContain('not sampled during the load');
+  expect((await read(scene)).missing).toContain('no samples during the load');
   const monitoring = { queries: [{ name: 'x', query: 'sum(rate(x[3m]))' }] };
   expect(await read({ ...scene, monitoring })).not.toHaveProperty('missing');
 });
@@ -139,13 +196,14 @@ it('skips NaN at the start and briefly later, but not for long', async () => {
   const withNan = (isNan: (ms: number) => boolean) =>
     read({ targets: [{ ...steady, valueAt: (ms) => (isNan(ms) ? NaN : 1) }] });
   const brief = await withNan((ms) => ms < 50_000 || ms > 100_000);
-  expect([brief.missing, brief.notes]).toEqual([undefined, ['it is NaN in 6 of 9 samples']]);
+  expect([brief.missing, brief.notes]).toEqual([undefined, ['it is NaN at 1:48', 'it has no sample before 1:03']]);
   expect((await withNan((ms) => ms > 70_000)).missing).toBe('it is NaN from 1:18 to 1:48');
   expect((await withNan(() => true)).missing).toBe('all its values are NaN');
 });
 
-it('keeps an infinite value above any limit', async () => {
-  expect((await read({ targets: [{ ...steady, valueAt: () => Infinity }] })).max).toBe(1e15);
+it('takes an infinite value for a gap, however brief', async () => {
+  const { max, missing } = await read({ targets: [{ ...steady, valueAt: (ms) => (ms === 48_217 ? Infinity : 1) }] });
+  expect([max, missing]).toEqual([1, 'it is infinite, as after a division by zero, at 0:48']);
 });
 
 it('names several series by the labels that differ, and refuses an eleventh', async () => {

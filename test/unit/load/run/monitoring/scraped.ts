@@ -58,6 +58,8 @@ export function scraped(scene: Scene): Asking & { readonly asked: string[] } {
     });
   function evaluate(query: string, stepsMs: readonly number[]): readonly object[] {
     if (query.startsWith('timestamp(up)')) return scene.hasNoMarkers ? [] : failedScrapes(stepsMs);
+    // Another target is always up.
+    if (query.includes('up == 1')) return [{ values: stepsMs.map((ms) => [ms / 1_000, String(ms / 1_000 - 0.5)]) }];
     const isTooNarrow = targets.some(({ everyMs }) => everyMs >= 1_000 * Number(/\[(\d+)s\]/.exec(query)?.[1]));
     if (!/\bx\b/.test(query) || isTooNarrow) return [];
     const edge = /^(min|max) by/.exec(query)?.[1] as 'min' | 'max' | undefined;
