@@ -52,7 +52,8 @@ export const presets: Readonly<Record<'cloudRun' | 'cloudSql', Preset>> = {
       ...(region !== undefined && { location: region }),
     }),
     queries: {
-      instances: 'sum(run_googleapis_com:container_instance_count{})',
+      // Without a window, Google would repeat the last count of a replaced revision for five minutes.
+      instances: 'sum(last_over_time(run_googleapis_com:container_instance_count{}[2m]))',
       coldStarts: 'sum(increase(run_googleapis_com:container_startup_latencies_count{}[2m]))',
       cpu: busiest('cpu'),
       memory: busiest('memory'),
