@@ -4,6 +4,7 @@ import { readingOf } from '../judge/thresholds/index.ts';
 import { coverageOf, figuresOfSamples, type MetricSample, type Reading } from '../measure/metrics/readings.ts';
 import { queryOf } from '../plan/monitoring.ts';
 import type { MetricPeriod, MetricReport, RunPeriod, RunReport } from '../result/schema/report.ts';
+import { maskQuery } from '../secrets/mask-query.ts';
 import { noFigures } from './build-metrics.ts';
 import { batchCount } from './periods.ts';
 import type { ReportInput } from './report-input.ts';
@@ -17,9 +18,8 @@ export function withReadings<Report extends Parts>(report: Report, input: Report
   const metrics = (report.metrics ?? []).flatMap((metric): readonly MetricReport[] => {
     const { query } = queryOf(plan, metric.name) ?? {};
     if (query === undefined) return [metric];
-    return settled
-      ? rowsOf({ ...metric, query }, readingOf(metric.name, readings), run.durationMs)
-      : [{ ...metric, query }];
+    const queried = { ...metric, query: maskQuery(query) };
+    return settled ? rowsOf(queried, readingOf(metric.name, readings), run.durationMs) : [queried];
   });
   return { ...report, metrics, ...(report.timeline && { timeline: withSamples(report.timeline, readings) }) };
 }
@@ -46,11 +46,15 @@ function rowsOf(metric: MetricReport, reading: Reading, durationMs: number): rea
   ];
 }
 
-function coverageIn(reading: Reading, durationMs: number): Pick<MetricReport, 'coverage' | 'missing' | 'notes'> {
+function coverageIn(
+  reading: Reading,
+  durationMs: number,
+): Pick<MetricReport, 'coverage' | 'isUnchecked' | 'missing' | 'notes'> {
   const { gaps, unchecked, notes = [] } = reading;
   if (gaps === undefined || reading.missing !== undefined) return {};
   const { share, ...why } = coverageOf(reading, 0, durationMs);
-  if (unchecked !== undefined) return { ...why, notes: [`its coverage is unchecked, because ${unchecked}`, ...notes] };
+  if (unchecked !== undefined)
+    return { ...why, isUnchecked: true, notes: [`the coverage is unchecked, because ${unchecked}`, ...notes] };
   // Rounding down keeps a small gap from reading as 100 %.
   const coverage = Math.floor(1_000 * share + 1e-6) / 1_000;
   return {

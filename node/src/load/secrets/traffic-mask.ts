@@ -223,8 +223,9 @@ function fieldPlaces(text: string, isSent: boolean): readonly Place[] {
     const [whole = ''] = fieldValue.exec(text) ?? [];
     const value = whole.replace(/^(?:\\?["'])?(?:(?:Basic|Bearer) )?/, '');
     end = index + start.length + whole.length;
-    const namesError =
-      /^-?\d{1,9}$/.test(value) || (sign === ':' && /^(?:[a-z]*\d{0,5}(?:[_. -]|$)){1,8}$/i.test(value));
+    // Servers that speak gRPC write "code = Unavailable".
+    const isLabel = sign === ':' || start.endsWith(' = ');
+    const namesError = /^-?\d{1,9}$/.test(value) || (isLabel && /^(?:[a-z]*\d{0,5}(?:[_. -]|$)){1,8}$/i.test(value));
     if (!isCode || isSent || !namesError) places.push({ from: end - value.length, to: end });
   }
   return places.filter(({ from, to }) => from < to);

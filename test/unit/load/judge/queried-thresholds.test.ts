@@ -3,6 +3,8 @@ import { expect, it } from 'vitest';
 import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { headlineOf } from '../../../../node/src/load/judge/findings/headline.ts';
+import { reservationsOf } from '../../../../node/src/load/judge/findings/remarks.ts';
+import { obstacleTo } from '../../../../node/src/load/judge/baseline/same-load.ts';
 import { baselineValue } from '../../../../node/src/load/judge/baseline/values.ts';
 import { measureReading } from '../../../../node/src/load/judge/thresholds/measure-reading.ts';
 import { compacted, type Reading } from '../../../../node/src/load/measure/metrics/readings.ts';
@@ -110,8 +112,31 @@ it('fails a threshold only for the gaps in its own time, and says how much is co
     [true, true, true],
     undefined,
     undefined,
-    ['its coverage is unchecked, because of that'],
+    ['the coverage is unchecked, because of that'],
   ]);
+});
+
+it.each([
+  [{ gaps: [], resolutionMs: 1_000 }, null],
+  [{ gaps: [], unchecked: 'of that' }, 'could not check that the samples of "cpu" cover the load'],
+  [{ gaps: [], resolutionMs: 300_000 }, '"cpu" is too coarse for this run'],
+])('has no green headline for a pass on weak values (%j)', (more, clause) => {
+  const clauses = (...thresholds: string[]) => reservationsOf(reportOf({ ...one, ...more }, ...thresholds)).slice(0, 1);
+  expect(clauses('max < 10')).toMatchObject(
+    clause === null ? [] : [{ text: expect.stringContaining(clause) as string }],
+  );
+  expect(clauses('max < 1')).toEqual([]);
+});
+
+it('keeps a credential in a query out of the result, which still serves as a baseline', () => {
+  const query = 'up{db_password="hunter22", code=~"5..", job="a"}';
+  const plan = planWith('max <= baseline');
+  const secretPlan = { ...plan, monitoring: { ...plan.monitoring!, queries: [{ name: 'cpu', query }] } };
+  const input = { ...runWithMetrics(planWith('max < 10')).reportInput(), readings: [{ name: 'cpu', ...one }] };
+  const report = buildReport({ ...input, plan: { ...input.plan, monitoring: secretPlan.monitoring } });
+  expect(report.metrics!.find(({ name }) => name === 'cpu')!.query).toBe(query.replace('hunter22', '***'));
+  expect(JSON.stringify(report)).not.toContain('hunter22');
+  expect([secretPlan, plan].map((each) => obstacleTo(each, report))).toEqual([null, 'the query of "cpu" has changed']);
 });
 
 it('takes the worst series of a baseline, and none that is incomplete', () => {

@@ -108,6 +108,11 @@ describe('a limit with a unit', () => {
     ['rss_bytes / 1024 / 1024', 'max < baseline + 50MiB', 'write 50 if'],
     ['100 * free / size', 'min > 20%', 'or else 0.2'],
     ['lag_seconds * 1000', 'min > 300ms', 'write 300 if'],
+    ['max by (pod) (heap_megabytes{path="/"})', 'max < 500MB', 'heap_megabytes seems to have another unit'],
+    ['cpu_percent', 'min > 20%', 'write 20 if'],
+    ['histogram_quantile(0.95, rate(wait_milliseconds_bucket[1m]))', 'min > 300ms', 'write 300 if'],
+    ['lag_seconds', 'max < 500MB', 'lag_seconds seems'],
+    ['rss_bytes', 'min > 300ms', 'rss_bytes seems'],
   ] as const)('refuses %s with %s', ([query, condition, advice]) => {
     expect(refusalsOf(textOf(query, condition))).toEqual([expect.stringContaining(advice)]);
   });
@@ -116,6 +121,10 @@ describe('a limit with a unit', () => {
     ['rss_kilobytes * 1024', 'max < 500MB'],
     ['used_percent / 100', 'max < 80%'],
     ['lag_ms / 1000', 'max < 5m'],
+    ['used_bytes / size_bytes', 'max < 80%'],
+    ['rate(busy_seconds[1m])', 'max < 80%'],
+    ['max by (limit_mb) (rss_bytes{kind="heap_mb"})', 'max < 500MB'],
+    ['histogram_quantile(0.95, rate(wait_seconds_bucket[1m]))', 'max < 300ms'],
     ['sum(rss_bytes) / 1e6', 'max < 500'],
     ['100 * free / size', 'min > baseline - 10%'],
   ] as const)('accepts %s with %s', ([query, condition]) => expect(refusalsOf(textOf(query, condition))).toEqual([]));

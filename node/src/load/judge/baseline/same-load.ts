@@ -8,6 +8,7 @@ import type { Fingerprint, FlowNode, LoadCurve, Plan } from '../../plan/plan.ts'
 import { schedulesOf } from '../../plan/schedules.ts';
 import { type BaselineThreshold, describeThreshold, unitOf } from '../../plan/thresholds.ts';
 import type { RunReport } from '../../result/schema/report.ts';
+import { maskQuery } from '../../secrets/mask-query.ts';
 
 // Results and stacks keep these digests, so the same plan must give the same ones in every release.
 
@@ -49,7 +50,9 @@ export function obstacleTo(plan: Plan, report: RunReport, regions?: readonly str
 function queryChange(plan: Plan, { metrics = [] }: RunReport): string | null {
   const hasChanged = ({ metric }: BaselineThreshold): boolean => {
     const earlier = metrics.find(({ name }) => name === metric);
-    const [before, now] = [earlier?.query, queryOf(plan, metric)?.query].map((query) => query?.replace(/\s/g, ''));
+    const [before, now] = [earlier?.query, queryOf(plan, metric)?.query].map((query) =>
+      maskQuery(query ?? '').replace(/\s/g, ''),
+    );
     return earlier !== undefined && before !== now;
   };
   const changed = plan.baselineThresholds?.find(hasChanged);

@@ -1,6 +1,7 @@
 import { sum } from '../../../lib/sum.ts';
 import { isServerTiming, type MetricType } from '../../plan/metrics.ts';
 import type { MetricReport, RunReport } from '../../result/schema/report.ts';
+import { maskQuery } from '../../secrets/mask-query.ts';
 import { type Both, type Change, type ComparedMetric, largeRise } from './comparison.ts';
 import {
   type Estimate,
@@ -71,7 +72,10 @@ function isMinor(run: RunReport, { before, after }: Both<MetricReport>): boolean
 /** Another query may measure something else, or in another unit. */
 function hasOtherQuery({ before, after }: Both<RunReport>, metric: MetricReport): boolean {
   const { name, query } = wholeOf(metric, after);
-  return before.metrics?.some((each) => each.name === name && each.query !== query) ?? false;
+  return (
+    before.metrics?.some((each) => each.name === name && maskQuery(each.query ?? '') !== maskQuery(query ?? '')) ??
+    false
+  );
 }
 
 /** Names the metrics whose query has changed, in a sentence without a full stop. Empty if there are none. */

@@ -1,5 +1,5 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { formatCounted } from '../../../lib/text/format-number.ts';
+import { formatCounted, shortTime } from '../../../lib/text/format-number.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { loadWords, stepWords } from '../../figures/names.ts';
 import { measuredSteps } from '../../figures/steps.ts';
@@ -19,7 +19,9 @@ const maxScenariosNamed = 5;
  * "but" in a headline, and the remarks after it have its details.
  */
 export const reservationsOf = (report: RunReport): readonly Note[] =>
-  [dilution, missingValues, stepsWithoutValue, lostConnections, unfinishedStops].flatMap((notesOf) => notesOf(report));
+  [dilution, missingValues, weakReadings, stepsWithoutValue, lostConnections, unfinishedStops].flatMap((notesOf) =>
+    notesOf(report),
+  );
 
 const reservation = (clause: string, ...details: readonly string[]): readonly Note[] => [
   ...noteOf('reservation', clause, clause),
@@ -37,6 +39,20 @@ function dilution({ thresholds = [] }: RunReport): readonly Note[] {
 function missingValues(report: RunReport): readonly Note[] {
   const partly = partlyJudged(report);
   return partly === null ? [] : reservation(partly.summary, partly.cause, partly.remedy);
+}
+
+/** A query can keep its limit because of a gap that nobody looked for, or because its window reaches far before the load. */
+function weakReadings({ thresholds = [], metrics = [], run }: RunReport): readonly Note[] {
+  for (const { name, isUnchecked, coverage, resolutionMs = 0 } of metrics) {
+    if (!thresholds.some(({ condition, passed }) => passed && condition?.metric === name)) continue;
+    if (isUnchecked) return reservation(`tutti could not check that the samples of "${clip(name)}" cover the load`);
+    if (coverage !== undefined && resolutionMs > run.durationMs)
+      return reservation(
+        `"${clip(name)}" is too coarse for this run`,
+        `each of its values stands for ${shortTime(resolutionMs)}, which is longer than the load; test for longer, or use a shorter window`,
+      );
+  }
+  return [];
 }
 
 /** A threshold for each value does not judge a step that never had one, which may be the slow one. */

@@ -59,6 +59,8 @@ export const metric = metricFigures.extend({
   resolutionMs: optional(amount),
   /** The share of the load that the samples behind a query cover. Omitted if tutti could not check that. */
   coverage: optional(amount),
+  /** Present if tutti could not look for gaps behind a query. The `notes` say why. */
+  isUnchecked: optional(z.literal(true)),
   /** Why the values of a query do not cover the run, so that a threshold on all of it fails. */
   missing: optional(text),
   /** What else to know about the values of a query, such as a late first sample. */

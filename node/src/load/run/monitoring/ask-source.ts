@@ -24,6 +24,8 @@ const isGoogle = ({ monitoring }: Asking): boolean => monitoring.googleProject !
 
 const retryEveryMs = { transient: 1_000, forbidden: 10_000 };
 const maxAttempts = 4;
+/** A request that has failed this slowly is not repeated, because nobody sees what the run is waiting for. */
+const slowFailureMs = 10_000;
 /** Prometheus answers 503 until it has read its log, and Compose starts it together with the nodes. */
 const startingMs = 60_000;
 
@@ -38,6 +40,7 @@ async function patiently<Result>(
 ): Promise<Result> {
   const { clock, roleDueMs } = asking;
   for (let attempt = 1; ; attempt++) {
+    const beganMs = clock.nowMs();
     try {
       return await unlessAborted(request(), signal, interrupted);
     } catch (error) {
@@ -45,7 +48,7 @@ async function patiently<Result>(
       const isForbidden = error.kind === 'forbidden';
       const mayPass = isForbidden
         ? isGoogle(asking) && clock.nowMs() < roleDueMs
-        : attempt < maxAttempts || clock.nowMs() < patientUntilMs;
+        : (attempt < maxAttempts && clock.nowMs() - beganMs < slowFailureMs) || clock.nowMs() < patientUntilMs;
       if (!mayPass) throw error;
       if (isForbidden && attempt === 1) onForbidden(error.message);
       if (!(await waitUntil(clock, clock.nowMs() + retryEveryMs[error.kind], signal))) throw interrupted();

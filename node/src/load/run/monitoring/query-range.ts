@@ -98,7 +98,7 @@ export async function queryRange(
     return { labels: Object.fromEntries(labels), values: new Map(numbers) };
   });
   const partial = answer.isPartial ? ['the answer is partial, because a part of the storage is unavailable'] : [];
-  return { series, warnings: [...partial, ...(answer.warnings ?? [])].map((text) => clip(source.mask(text), 300)) };
+  return { series, warnings: [...partial, ...(answer.warnings ?? []).map((text) => clip(source.mask(text), 300))] };
 }
 
 /** Returns the Unix time of the server, or null if it does not tell. Rejects like `queryRange`. */

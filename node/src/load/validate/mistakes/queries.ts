@@ -52,6 +52,25 @@ const conversionTo = (unit: LimitUnit): RegExp =>
       ? dividedBytes
       : /\*\s*(?:1000|1e3)\b|\b(?:1000|1e3)\s*\*/;
 
+/** The units that exporters put at the end of a metric's name, each with the units of a limit that fit it. */
+const unitsByName: readonly (readonly [name: RegExp, units: RegExp | null])[] = [
+  [/_seconds$/, /^(?:ms|s|m)$/],
+  [/_bytes$/, /B$/],
+  [/_(?:(?:kilo|mega|giga)bytes|[kmg]i?b|(?:milli|micro|nano)seconds|ms|millis|percent(?:age)?|pct)$/i, null],
+];
+
+/** Returns a metric whose name has another unit. Arithmetic, `rate()` and `count()` change the unit, so they excuse it. */
+function metricInOtherUnit(query: string, unit: LimitUnit): string | undefined {
+  const bare = query.replace(stringOrComment, '').replace(/\{[^}]*\}|\b(?:by|without)\s*\([^)]*\)/g, '');
+  const changesUnit = /[*/^]|\b(?:and|unless|bool)\b|(?:count|deriv|changes|resets|absent|present|timestamp)\w*\s*\(/;
+  if (changesUnit.test(bare) || (bare.includes('rate') && !bare.includes('histogram_quantile'))) return undefined;
+  return bare
+    .match(/[\w:]+/g)
+    ?.find((name) =>
+      unitsByName.some(([suffix, units]) => suffix.test(name.replace(/_bucket$/, '')) && !units?.test(unit)),
+    );
+}
+
 function unitMistakes({ name, query }: MetricQuery, plan: Plan): readonly Mistake[] {
   const written: (Threshold | BaselineThreshold)[] = [...(plan.thresholds ?? [])];
   for (const each of plan.baselineThresholds ?? []) written.splice(each.position, 0, each);
@@ -60,12 +79,16 @@ function unitMistakes({ name, query }: MetricQuery, plan: Plan): readonly Mistak
     if (metric !== name || unit === undefined) return [];
     const plain = 'limit' in threshold ? threshold.limit : Math.abs(baseline!.offset);
     const amount = amountIn(unit, plain);
+    const other = metricInOtherUnit(query, unit);
+    const doubt = conversionTo(unit).test(query)
+      ? `the query of "${name}" seems to convert its values already`
+      : other && `${clip(other)} seems to have another unit`;
     // Kubernetes writes 500m for half a core, and no processor would ever break a limit of 500 minutes.
     const message =
       unit === 'm' && (amount >= 100 || /cpu|core/i.test(name + query))
         ? `${amount}m means ${amount} minutes; write ${amount / 1_000} for thousandths, as of a core, or ${plain}s`
-        : conversionTo(unit).test(query) &&
-          `${amount}${unit} means ${plain}, but the query of "${name}" seems to convert its values already; write ${amount} if it gives ${unit}, or else ${plain}`;
+        : doubt &&
+          `${amount}${unit} means ${plain}, but ${doubt}; write ${amount} if it gives ${unit}, or else ${plain}`;
     return message ? { keys: ['thresholds', at, 'expect'], message } : [];
   });
 }

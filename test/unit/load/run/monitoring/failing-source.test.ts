@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { sleep } from '../../../../../node/src/lib/clock.ts';
 import type { Reading } from '../../../../../node/src/load/measure/metrics/readings.ts';
 import { prometheusDelayMs } from '../../../../../node/src/load/plan/monitoring.ts';
-import { askTime, readQueries } from '../../../../../node/src/load/run/monitoring/ask-source.ts';
+import { askTime, checkQueries, readQueries } from '../../../../../node/src/load/run/monitoring/ask-source.ts';
 import { type MetricSource, QueryFailure } from '../../../../../node/src/load/run/monitoring/query-range.ts';
 import { MachineClock, World } from '../../../../simulation/cluster-run/world.ts';
 
@@ -78,6 +78,23 @@ it.each([
 it('a source that hangs altogether costs little time', async () => {
   const { good, waitedMs } = await read({ delayMs: 2_000, fault: () => 'hangs' });
   expect([good.missing, waitedMs < 20_000]).toEqual(['no answer', true]);
+});
+
+it('a query that hangs before the load is asked only once', async () => {
+  const world = new World(1);
+  const clock = new MachineClock(world, 0, 0);
+  const get = async (): Promise<never> => {
+    await sleep(clock, 30_000);
+    throw new QueryFailure('no answer', 'transient');
+  };
+  const source = { name: 'the source', accessRemedy: '', mask: (text: string) => text, close: () => {}, get };
+  const monitoring = { delayMs: 0, queries: [{ name: 'bad', query: 'bad' }] };
+  let refusal = '';
+  checkQueries({ source, monitoring, clock, unixMs: () => epochMs, roleDueMs: 0 }, () => {}, never).catch(
+    (error: unknown) => (refusal = String(error)),
+  );
+  await world.run(() => refusal !== '', 3_600_000);
+  expect([refusal, world.nowMs < 31_000]).toEqual([expect.stringContaining('bad cannot be read: no answer'), true]);
 });
 
 it('the default wait suffices for VictoriaMetrics, and a quick source does not use it', async () => {

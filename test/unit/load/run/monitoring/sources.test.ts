@@ -85,6 +85,17 @@ it('masks labels alike in each answer, and keeps them apart and readable', async
   expect(await ask()).toEqual(expected.toReversed());
 });
 
+it('leaves its own warning and the error codes of gRPC readable', async () => {
+  const warnings = ['rpc error: code = Unavailable desc = store is down', 'for ?code=Unavailable'];
+  const { plan, values } = await serve((_, response) =>
+    response.end(JSON.stringify({ status: 'success', data: { resultType: 'matrix' }, warnings, isPartial: true })),
+  );
+  const source = openSource(plan, { ...values, word: 'storage' }, {});
+  onTestFinished(() => source.close());
+  const answer = await queryRange(source, 'x', { startMs: 0, endMs: 0, stepMs: 1 }, never);
+  expect(answer.warnings).toEqual([expect.stringContaining('the storage is'), warnings[0], 'for ?code=***']);
+});
+
 it('gives up a request at its limit', async () => {
   const { plan, values } = await serve(() => {});
   const source = openSource(plan, values, {});
