@@ -1,7 +1,7 @@
 # A small shop under load: of 100 visitors, 70 look around and 30 buy something. To run it on one machine:
-#   npx tutti run examples/checkout.yaml
+#   tutti run examples/checkout.yaml
 # To run it on three nodes, against a shop that comes with tutti, use scripts/demo.
-# docs/reference/plan-keys.md explains every key, and `npx tutti validate <file>` checks a plan without sending any load.
+# docs/reference/plan-keys.md explains every key, and `tutti validate <file>` checks a plan without sending any load.
 version: '1.0'
 
 metadata:

@@ -1,6 +1,6 @@
 # Visitors who sign in with a form, as on most web sites. It needs the sample shop:
 #   tutti example shop
-#   npx tutti run examples/login.yaml
+#   tutti run examples/login.yaml
 version: '1.0'
 
 metadata:

@@ -224,7 +224,7 @@ async function keepRunning(killed: string): Promise<void> {
   console.log('  Open any of these addresses in a browser to see the result, or to start another run.');
   console.log(`  In this directory, ${process.cwd()}:`);
   console.log(
-    `  again:  npx tutti submit ${planFile} --wait --node ${members.map(({ api }) => `http://${api}`).join(',')}`,
+    `  again:  npx --no tutti submit ${planFile} --wait --node ${members.map(({ api }) => `http://${api}`).join(',')}`,
   );
   console.log(`  stop:   kill ${processes.pids().join(' ')}; rm -r ${directory}`);
   processes.letGo();

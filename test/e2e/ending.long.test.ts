@@ -85,7 +85,7 @@ describe('tutti run ends with a complete report', () => {
   });
 
   it.each(inCi('SIGINT'))('when npx, which started it, gets %s', async (signal) => {
-    const npx = start(runCommand('npx', 'tutti'));
+    const npx = start(runCommand('npx', '--no', 'tutti'));
     await once(target, 'request');
     // The output closes only after tutti has ended, too.
     await signalUntilClosed(npx, signal);
@@ -130,7 +130,7 @@ describe('tutti node', () => {
   }
 
   it('ends in order when npx, which started it, gets SIGTERM', async () => {
-    const { command } = await nodeCommand('npx', 'tutti');
+    const { command } = await nodeCommand('npx', '--no', 'tutti');
     const npx = start(command);
     await npx.says('node is up');
     await signalUntilClosed(npx, 'SIGTERM');
@@ -167,8 +167,8 @@ describe('tutti node', () => {
     expect(npm.stderr).toContain('node is down');
   });
 
-  it('goes on when the terminal of `nohup npx tutti node &` is closed', { tags: 'soak' }, async () => {
-    const { command, api } = await nodeCommand('nohup', 'npx', 'tutti');
+  it('goes on when the terminal of `nohup npx --no tutti node &` is closed', { tags: 'soak' }, async () => {
+    const { command, api } = await nodeCommand('nohup', 'npx', '--no', 'tutti');
     // nohup(1) replaces a terminal by this.
     const stdin = openSync('/dev/null', 'w');
     const npx = start(command, { stdin });

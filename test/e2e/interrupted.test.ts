@@ -38,7 +38,7 @@ afterAll(() => {
 it.each(
   variants([
     ['interrupted', ['node/bin/tutti'], 'SIGINT'],
-    ['left by npx', ['npx', 'tutti'], 'SIGTERM'],
+    ['left by npx', ['npx', '--no', 'tutti'], 'SIGTERM'],
   ] as const),
 )(
   'submit --wait, %s, warns that the cluster continues to send load',

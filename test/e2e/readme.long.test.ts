@@ -51,7 +51,7 @@ async function ended(command: string): Promise<{ readonly code: number | null; r
 
 describe('README.md', () => {
   it('begins with one line that tests a URL', { timeout: 200_000 }, async () => {
-    const [line] = /^npx tutti run http.*/m.exec(readme)!;
+    const [line] = /^npx --no tutti run http.*/m.exec(readme)!;
     const report = join(folder, 'report.html');
     const { text } = await ended(withPorts(line, { 18080: port() }).replace('report.html', report));
     expect(text).toMatch(/(planned|iterations) +200\b/);

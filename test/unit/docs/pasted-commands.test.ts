@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
 import { type Node, parse, type Literal, type TemplateLiteral } from 'acorn';
@@ -89,6 +90,12 @@ it.each([
   expect(commands.flatMap(({ file, command }) => trapsIn(command).map((why) => `${file}: ${why}: ${command}`))).toEqual(
     [],
   );
+});
+
+it('nothing that we ship can download the unrelated package of our name', () => {
+  const download = String.raw`(npx|npm (exec|x|install|i|add)|dlx|bunx)( -(-yes|y|g|-global|-))* tutti\b`;
+  const found = spawnSync('git', ['grep', '-nE', download, '--', '.', ':!test'], { encoding: 'utf8' });
+  expect([found.stdout, found.status]).toEqual(['', 1]);
 });
 
 it.each([
