@@ -130,3 +130,22 @@ export function silenceIn({ labels, values }: AnsweredSeries, intervalMs: number
     return gapOf(firstMs - intervalMs, toMs, intervalMs, reason, lastMs + intervalMs > frame.durationMs);
   });
 }
+
+/** Returns the times in which a part of a query had no value at its `steps`, although the samples behind it kept coming. */
+export function emptyIn(
+  steps: ReadonlySet<number>,
+  tracks: readonly Track[],
+  frame: Frame,
+  reason: string,
+): readonly Gap[] {
+  const isEmpty = (ms: number): boolean => !steps.has(ms) && tracks.every(({ newest }) => newest.has(ms));
+  let firstMs = 0;
+  return [...tracks[0]!.newest.keys()].filter(isEmpty).flatMap((ms) => {
+    if (!isEmpty(ms - frame.stepMs)) firstMs = ms;
+    if (isEmpty(ms + frame.stepMs)) return [];
+    // A new counter has a rate only from its second sample.
+    const isDue = ({ newest, intervalMs }: Track): boolean =>
+      newest.get(ms)! - newest.get(firstMs)! > 1.5 * (intervalMs || frame.sampleMs);
+    return tracks.every(isDue) ? gapOf(firstMs, ms + frame.stepMs, 0, reason) : [];
+  });
+}

@@ -5,6 +5,7 @@ import { stretchesOf } from '../../judge/course/index.ts';
 import { type Gap, joinedGaps, type MetricSample, type Reading } from '../../measure/metrics/readings.ts';
 import { planLimits } from '../../plan/limits.ts';
 import {
+  emptyIn,
   type Frame,
   gapOf,
   gapsAmong,
@@ -15,7 +16,7 @@ import {
   type Track,
   trackOf,
 } from './find-gaps.ts';
-import type { QueryParts } from './promql.ts';
+import { type Operand, partsOf, type QueryParts } from './promql.ts';
 import type { AnsweredSeries } from './query-range.ts';
 
 // A server repeats its last sample at each step for up to five minutes. So the steps of a result say neither when a
@@ -31,6 +32,8 @@ export interface Answers {
   /** The times of the server's successful scrapes, if they are needed and known. */
   readonly scrapes: SampleTimes | undefined;
   readonly silent: readonly AnsweredSeries[];
+  /** With the steps at which each has a value. */
+  readonly operands: readonly (Operand & { readonly steps: ReadonlySet<number> })[];
 }
 
 /** A function such as `rate` gives nothing unless its window holds two samples. */
@@ -59,6 +62,11 @@ export function readingFrom(
   const server = scrapes ? serverGaps(scrapes, frame) : [];
   const found = [
     ...answers.silent.flatMap((each) => silenceIn(each, intervalMs, frame)),
+    ...answers.operands.flatMap(({ text, selectors, steps }) => {
+      const tracks = selectors.map((each) => trackBehind({}, answers.times[parts.selectors.indexOf(each)]!, frame));
+      const advice = windowAdvice(partsOf(text), tracks) ?? labelAdvice;
+      return emptyIn(steps, tracks, frame, `${clip(text, 120)} gives no series, although there are samples; ${advice}`);
+    }),
     ...placed.flatMap(({ labels: own, tracks, samples }) => {
       const subject = own ? `its series ${own}` : 'it';
       return [
@@ -88,7 +96,7 @@ export function readingFrom(
     .filter((_, at) => answers.times[at]?.newest.length === 0)
     .map((each) => clip(each, 120));
   if (placed.length === 0)
-    return { name, series, missing: whyEmpty(unmatched[0], answers.times, frame), isWhole: false };
+    return { name, series, missing: whyEmpty(unmatched[0], parts, answers.times, frame), isWhole: false };
   const unseen =
     series.length > 0
       ? 'it was not sampled during the load; run for longer, or scrape more often'
@@ -174,16 +182,27 @@ function oddValuesIn(
   });
 }
 
-function whyEmpty(unmatched: string | undefined, times: readonly SampleTimes[], frame: Frame): string {
+function whyEmpty(
+  unmatched: string | undefined,
+  parts: QueryParts,
+  times: readonly SampleTimes[],
+  frame: Frame,
+): string {
   if (unmatched !== undefined)
     return `it has no series, because none matches ${unmatched}; check the names, and if that series exists only after its first event, end the query with "or vector(0)"`;
   if (times.length === 0) return `it has no series; ${noSeriesAdvice(frame.windowMs)}`;
+  const tracks = times.map((each) => trackBehind({}, each, frame));
   const advice =
-    frame.windowMs > 0 && times.some((each) => frame.windowMs < 2 * trackBehind({}, each, frame).intervalMs)
-      ? `make its window of ${formatDurationMs(frame.windowMs)} three times as long as the time between two scrapes`
-      : 'leave a comparison such as "> 500" to the threshold, and check that the labels on both sides of an operator match';
+    windowAdvice(parts, tracks) ?? `leave a comparison such as "> 500" to the threshold, and ${labelAdvice}`;
   return `its query gives no series, although there are samples; ${advice}`;
 }
+
+const labelAdvice = 'check that the labels on both sides of an operator match';
+
+const windowAdvice = ({ windowMs }: QueryParts, tracks: readonly Track[]): string | undefined =>
+  windowMs > 0 && tracks.some(({ intervalMs }) => windowMs < 2 * intervalMs)
+    ? `make its window of ${formatDurationMs(windowMs)} three times as long as the time between two scrapes`
+    : undefined;
 
 const numbersIn = (samples: readonly MetricSample[]): readonly MetricSample[] =>
   samples

@@ -1,6 +1,13 @@
 import { parser } from '@prometheus-io/lezer-promql';
 import { parseDurationMs } from '../../../lib/text/units.ts';
 
+type Node = ReturnType<typeof parser.parse>['topNode'];
+
+export interface Operand {
+  readonly text: string;
+  readonly selectors: readonly string[];
+}
+
 /** What a query reads. */
 export interface QueryParts {
   /** Such as `http_requests_total{job="shop"}`. Empty if the query cannot be parsed, as in another server's dialect. */
@@ -13,6 +20,8 @@ export interface QueryParts {
   readonly hasUnknownWindow: boolean;
   /** Whether it gives values also while a selector has no series, as with `or vector(0)`. */
   readonly mayLackSeries: boolean;
+  /** The parts that must give a value while all their selectors have samples, and whose lack the query would hide. */
+  readonly operands: readonly Operand[];
   /** Such as `job="shop"`, if all selectors have it. */
   readonly jobMatcher: string;
 }
@@ -21,7 +30,8 @@ export interface QueryParts {
 export function partsOf(query: string): QueryParts {
   const [selectors, repeated, jobs] = [new Set<string>(), new Set<string>(), new Set<string>()];
   let [windowMs, isValid, hasUnknownWindow, mayLackSeries] = [0, true, false, false];
-  parser.parse(query).iterate({
+  const tree = parser.parse(query);
+  tree.iterate({
     enter({ name, type, from, to, node }) {
       const text = query.slice(from, to);
       let window =
@@ -42,5 +52,45 @@ export function partsOf(query: string): QueryParts {
     },
   });
   const jobMatcher = jobs.size === 1 ? [...jobs][0]! : '';
-  return { selectors: isValid ? [...selectors] : [], repeated, windowMs, hasUnknownWindow, mayLackSeries, jobMatcher };
+  const operands = isValid && mayLackSeries ? operandsIn(tree.topNode, query) : [];
+  return {
+    selectors: isValid ? [...selectors] : [],
+    repeated,
+    windowMs,
+    hasUnknownWindow,
+    mayLackSeries,
+    operands,
+    jobMatcher,
+  };
+}
+
+const childrenOf = (node: Node): readonly Node[] => (node.getChild('FunctionCallBody') ?? node).getChildren('Expr');
+const nodesIn = (node: Node): readonly Node[] => [node, ...childrenOf(node).flatMap(nodesIn)];
+
+/** Whether it is meant to leave series out, or gives something else than series. */
+function isFilter(node: Node): boolean {
+  const has = (...names: readonly string[]): boolean => names.some((name) => node.getChild(name) !== null);
+  return (
+    has('And', 'Or', 'Unless') ||
+    (has('Eql', 'Neq', 'Gtr', 'Gte', 'Lss', 'Lte') && !has('BoolModifier')) ||
+    ['Absent', 'AbsentOverTime', 'Scalar'].includes(functionOf(node))
+  );
+}
+
+const functionOf = (node: Node | null | undefined): string =>
+  node?.getChild('FunctionIdentifier')?.firstChild?.name ?? '';
+
+/** Returns the largest parts without a filter that can be empty although they have samples. */
+function operandsIn(node: Node, query: string): readonly Operand[] {
+  const selectorsIn = (part: Node): readonly string[] =>
+    nodesIn(part).flatMap(({ name, from, to }) => (name === 'VectorSelector' ? query.slice(from, to) : []));
+  const [nodes, children, selectors] = [nodesIn(node), childrenOf(node), selectorsIn(node)];
+  if (nodes.some(isFilter)) {
+    // In `rate(x[5s]) or irate(x[5m])`, the right side stands in with the same samples.
+    const isReplaced = node.getChild('Or') && selectors.every((each) => selectorsIn(children[1]!).includes(each));
+    return children.slice(isReplaced ? 1 : 0).flatMap((child) => operandsIn(child, query));
+  }
+  const mayBeEmpty = selectors.length > 1 || nodes.some(({ name }) => name === 'FunctionCall');
+  const isRange = functionOf(node.parent?.parent) === 'AbsentOverTime';
+  return mayBeEmpty && selectors.length > 0 && !isRange ? [{ text: query.slice(node.from, node.to), selectors }] : [];
 }

@@ -2,7 +2,7 @@ import { groupBy } from '../../../lib/collections.ts';
 import { formatCount } from '../../../lib/text/format-number.ts';
 import { type MetricQuery, monitoringLimits } from '../../plan/monitoring.ts';
 import { lookbackMs, silenceQuery } from './find-gaps.ts';
-import { readingFrom, type SampleTimes } from './place-samples.ts';
+import { type Answers, readingFrom, type SampleTimes } from './place-samples.ts';
 import { partsOf } from './promql.ts';
 import { type AnsweredSeries, type MetricSource, QueryFailure, queryRange, type QueryRange } from './query-range.ts';
 
@@ -96,9 +96,14 @@ export async function readMetric(
   const scrapes =
     isPrometheus && times.some(isEverAbsent) ? await askEdges('', `timestamp(${up}) and ${up} == 1`) : undefined;
   const silent = (isPrometheus && selectors.length > 0 && (await askTimes(silenceQuery(selectors, up)))) || [];
+  const operands: Answers['operands'][number][] = [];
+  for (const operand of times.length > 0 ? parts.operands : []) {
+    const counts = await askTimes(`count(${operand.text})`);
+    if (counts) operands.push({ ...operand, steps: new Set(counts[0]?.values.keys()) });
+  }
   // Samples arrive between the requests. Values that are older than their times would hide the end of the run.
   const { series, warnings } = times.length > 0 ? await askFor(source, query, range, signal) : first;
-  const answers = { series: inRunTime(series, (value) => value), times, scrapes, silent };
+  const answers = { series: inRunTime(series, (value) => value), times, scrapes, silent, operands };
   const frame = { ...run, stepMs, lastStepMs: stepsMs.at(-1)!, windowMs: parts.windowMs };
   const reading = readingFrom(name, parts, answers, frame);
   // Apart from remarks on the query, Prometheus and its relatives warn if one of their stores has not answered.

@@ -1,0 +1,73 @@
+// Queries that give a value at each step, although no sample of the load is behind it.
+import { describe, expect, it, type TestContext } from 'vitest';
+import { measureReading } from '../../../../../node/src/load/judge/thresholds/measure-reading.ts';
+import type { WrittenSeries } from '../../../../support/remote-write.ts';
+import { delayMs, type Kind, type Server, startServer } from './server.ts';
+
+const [durationMs, everyMs] = [60_000, 5_000];
+
+/** A series of the job `shop`, such as `queue instance=b`. The value null marks it as ended, and undefined stores nothing. */
+function scraped(text: string, valueAt: (ms: number) => number | null | undefined = () => 1): WrittenSeries {
+  const [name, ...pairs] = text.split(' ');
+  const own = Object.fromEntries(pairs.map((pair) => pair.split('=') as [string, string]));
+  const samples: [number, number | null][] = [];
+  for (let ms = -398_300; ms < durationMs + delayMs; ms += everyMs) {
+    const value = valueAt(ms);
+    if (value === null ? typeof samples.at(-1)?.[1] === 'number' : value !== undefined) samples.push([ms, value!]);
+  }
+  return { labels: { __name__: name!, job: 'shop', instance: 'a', ...own }, samples };
+}
+
+/** `highest` returns the highest value of a query during the load, or why it has none that counts. */
+async function serve(
+  kind: Kind,
+  context: TestContext,
+  series: readonly WrittenSeries[],
+): Promise<Server & { highest(this: void, query: string): Promise<unknown> }> {
+  const server = await startServer(kind, context);
+  await server.write(series);
+  const threshold = { metric: 'metric', statistic: 'max', operator: '<', limit: 0 } as const;
+  return {
+    ...server,
+    async highest(query) {
+      const { actual, missing } = measureReading(threshold, await server.read(query, durationMs), durationMs);
+      return missing ?? actual;
+    },
+  };
+}
+
+const saying = (words: string): unknown => expect.stringContaining(words);
+
+function testsOf(kind: Kind): void {
+  // VictoriaMetrics widens a window that is too short.
+  const tooShort =
+    kind === 'prometheus' ? saying('make its window of 4s three times as long') : (expect.anything() as unknown);
+
+  it('"or" hides no part that gives nothing although it has samples', async (context) => {
+    const { highest } = await serve(kind, context, [
+      scraped('up'),
+      scraped('requests code=500', (ms) => 400 + ms / 1_000),
+      scraped('answers', (ms) => 400 + ms / 1_000),
+      scraped('late', (ms) => (ms > 30_000 ? 1 : null)),
+      scraped('last', (ms) => (ms > 55_000 ? 1 : null)),
+    ]);
+    for (const [query, expected] of Object.entries({
+      'sum(rate(requests[4s])) or vector(0)': tooShort,
+      'count(rate(requests[4s]) > 5) or vector(0)': tooShort,
+      '(sum(rate(requests[4s])) or vector(0)) / sum(rate(answers[1m]))': tooShort,
+      'sum(rate(requests[20s]) / rate(answers[20s])) or vector(0)': saying('labels on both sides'),
+      'sum(rate(requests[4s]) or irate(requests[1m])) > bool 0': 1,
+      'count(up == 0) or vector(0)': 0,
+      'count(rate(requests[20s]) > scalar(answers)) or vector(0)': 0,
+      'count(rate(requests[20s]) and answers) or vector(0)': 0,
+      'absent_over_time(answers[20s]) or vector(0)': 0,
+      'sum(rate(never[20s])) / sum(rate(answers[20s])) or vector(0)': 0,
+      'sum(resets(late[20s]) + 0 * rate(late[20s])) or vector(0)': 0,
+      'sum(0 * rate(last[20s])) or vector(0)': 0,
+    }))
+      expect.soft(await highest(query), query).toEqual(expected);
+  });
+}
+
+describe('Prometheus', () => testsOf('prometheus'));
+describe('VictoriaMetrics', { tags: 'soak' }, () => testsOf('victoria-metrics'));
