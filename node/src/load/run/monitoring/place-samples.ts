@@ -49,6 +49,8 @@ export function readingFrom(
 ): Reading & { readonly isWhole: boolean } {
   const { durationMs, windowMs } = frame;
   const scrapes = answers.scrapes && trackBehind({}, answers.scrapes, frame);
+  // Without the times of the samples, those of the scrapes tell the gaps and the end.
+  const standIn = answers.times.length === 0 && scrapes?.newest.size ? scrapes : undefined;
   const labels = distinctLabels(answers.series);
   const tracked = answers.series.map((each) => answers.times.map((times) => trackBehind(each.labels, times, frame)));
   const usualMs = Math.max(0, ...tracked.flat().map((each) => each.intervalMs)) || scrapes?.intervalMs;
@@ -58,10 +60,11 @@ export function readingFrom(
     .sort((one, other) => (one.labels < other.labels ? -1 : 1));
   const times = placed.flatMap(({ samples }) => samples.map(([atMs]) => atMs)).sort((one, other) => one - other);
   // Within one interval, each instance has had the sample that describes the end of the load.
-  const endMs = (times.find((atMs) => atMs >= durationMs) ?? Infinity) + intervalMs;
+  const endMs = standIn ? Infinity : (times.find((atMs) => atMs >= durationMs) ?? Infinity) + intervalMs;
   const server = scrapes ? serverGaps(scrapes, frame) : [];
   const found = [
     ...answers.silent.flatMap((each) => silenceIn(each, intervalMs, frame)),
+    ...(standIn ? server : []),
     ...answers.operands.flatMap(({ text, selectors, steps }) => {
       const tracks = selectors.map((each) => trackBehind({}, answers.times[parts.selectors.indexOf(each)]!, frame));
       const advice = windowAdvice(partsOf(text), tracks) ?? labelAdvice;
@@ -131,7 +134,9 @@ function place(
   { durationMs, stepMs, lastStepMs }: Frame,
 ): { readonly samples: readonly MetricSample[]; readonly tracks: readonly Track[]; readonly wholeMs: number } {
   const isWholeAt = (ms: number): boolean =>
-    tracks.length > 0 && tracks.every(({ oldest }) => (oldest.get(ms) ?? scrapes?.oldest.get(ms) ?? 0) >= durationMs);
+    (tracks.length > 0 ? tracks.map(({ oldest }) => oldest.get(ms)) : [undefined]).every(
+      (atMs) => (atMs ?? scrapes?.oldest.get(ms) ?? 0) >= durationMs,
+    );
   let wholeMs = Infinity;
   for (let ms = lastStepMs; ms >= durationMs; ms -= stepMs) if (isWholeAt(ms)) wholeMs = ms;
   const samples: MetricSample[] = [];

@@ -94,15 +94,18 @@ export async function readMetric(
   // A large server takes long to tell the times of all its targets.
   const up = parts.jobMatcher ? `up{${parts.jobMatcher}}` : 'up';
   const scrapes =
-    isPrometheus && times.some(isEverAbsent) ? await askEdges('', `timestamp(${up}) and ${up} == 1`) : undefined;
-  const silent = (isPrometheus && selectors.length > 0 && (await askTimes(silenceQuery(selectors, up)))) || [];
+    isPrometheus && (times.length === 0 || times.some(isEverAbsent))
+      ? await askEdges('', `timestamp(${up}) and ${up} == 1`)
+      : undefined;
+  const silent =
+    (isPrometheus && parts.selectors.length > 0 && (await askTimes(silenceQuery(parts.selectors, up)))) || [];
   const operands: Answers['operands'][number][] = [];
   for (const operand of times.length > 0 ? parts.operands : []) {
     const counts = await askTimes(`count(${operand.text})`);
     if (counts) operands.push({ ...operand, steps: new Set(counts[0]?.values.keys()) });
   }
   // Samples arrive between the requests. Values that are older than their times would hide the end of the run.
-  const { series, warnings } = times.length > 0 ? await askFor(source, query, range, signal) : first;
+  const { series, warnings } = times.length > 0 || scrapes ? await askFor(source, query, range, signal) : first;
   const answers = { series: inRunTime(series, (value) => value), times, scrapes, silent, operands };
   const frame = { ...run, stepMs, lastStepMs: stepsMs.at(-1)!, windowMs: parts.windowMs };
   const reading = readingFrom(name, parts, answers, frame);

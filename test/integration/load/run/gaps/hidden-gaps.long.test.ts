@@ -67,6 +67,26 @@ function testsOf(kind: Kind): void {
     }))
       expect.soft(await highest(query), query).toEqual(expected);
   });
+
+  it("takes the server's scrapes for samples whose times it cannot learn", async (context) => {
+    const names = ['a', 'b', 'c', 'd', 'e', 'f'];
+    const server = await serve(kind, context, [
+      ...['up', ...names].flatMap((name) => [
+        scraped(name, (ms) => (name === 'a' && ms > durationMs && ms < durationMs + everyMs ? 7 : 1)),
+        scraped(`${name} job=paused`, (ms) => (ms > 20_000 && ms < 45_000 ? undefined : 1)),
+      ]),
+    ]);
+    for (const queryOf of [
+      (job: string) => `max({__name__=~"a|b",job="${job}"})`,
+      (job: string) => names.map((name) => `max(${name}{job="${job}"})`).join(' * '),
+    ]) {
+      expect.soft(await server.highest(queryOf('paused'))).toEqual(saying('from 0:1'));
+      expect.soft(await server.highest(queryOf('shop'))).toBe(7);
+      expect
+        .soft(await server.read(queryOf('shop'), durationMs))
+        .toMatchObject({ resolutionMs: everyMs, isWhole: true });
+    }
+  });
 }
 
 describe('Prometheus', () => testsOf('prometheus'));
