@@ -105,28 +105,34 @@ export const staleIn = ({ newest, oldest, intervalMs }: Track, frame: Frame, isR
   });
 
 const lateOne = 'a series behind it has no samples';
+const omittedLabel = 'tutti_omitted';
 
 /**
  * If one of several instances is too busy to serve its metrics, `max()` and `sum()` go on with the others. This query gives
- * the times at which an instance lacked a series, and had not been removed: its scrape failed, or it came back later.
+ * the times at which an instance lacked a series, and had not been removed: its scrape failed, it came back later, or it
+ * answered without the series. That last counts only for a series with just the labels of `up`, because others may come and go.
  */
 export function silenceQuery(selectors: readonly string[], up: string): string {
   const lost = (selector: string): string => `(last_over_time(${selector}[5m]) unless ${selector})`;
   const back = selectors.map((each) => `(${lost(each)} and last_over_time(${each}[5m] offset -5m))`).join(' or ');
-  const failed = `timestamp(${up}) and ${up} == 0 and on (job, instance) (${selectors.map(lost).join(' or ')})`;
-  return `${failed} or (0 * count by (job, instance) ((${back}) unless on (job, instance) ${up}) + time())`;
+  const anyLost = `(${selectors.map(lost).join(' or ')})`;
+  const failed = `timestamp(${up}) and ${up} == 0 and on (job, instance) ${anyLost}`;
+  const omitted = `label_replace(timestamp(${up}) and ${up} > 0 and ${anyLost}, "${omittedLabel}", "yes", "", "")`;
+  return `${failed} or ${omitted} or (0 * count by (job, instance) ((${back}) unless on (job, instance) ${up}) + time())`;
 }
 
 /** Returns the gaps in one series of the answer to that query. */
 export function silenceIn({ labels, values }: AnsweredSeries, intervalMs: number, frame: Frame): readonly Gap[] {
   const target = clip(`${labels['instance'] ?? 'a target'} (job ${labels['job'] ?? 'unknown'})`, 120);
+  const lack =
+    omittedLabel in labels ? `${target} answered without a series behind it` : `Prometheus could not scrape ${target}`;
   let firstMs = 0;
   return [...values].flatMap(([stepMs, lastMs]) => {
     if (!values.has(stepMs - frame.stepMs)) firstMs = lastMs;
     if (values.has(stepMs + frame.stepMs)) return [];
     // After five minutes the query forgets the instance, which may still be silent.
     const toMs = stepMs - firstMs > lookbackMs - 2 * (intervalMs + frame.stepMs) ? frame.durationMs : lastMs;
-    const reason = `Prometheus could not scrape ${target} ${timeText(firstMs, lastMs)}`;
+    const reason = `${lack} ${timeText(firstMs, lastMs)}`;
     return gapOf(firstMs - intervalMs, toMs, intervalMs, reason, lastMs + intervalMs > frame.durationMs);
   });
 }

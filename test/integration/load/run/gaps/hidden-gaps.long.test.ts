@@ -87,6 +87,22 @@ function testsOf(kind: Kind): void {
         .toMatchObject({ resolutionMs: everyMs, isWhole: true });
     }
   });
+
+  it('misses a series that a target leaves out, unless it has labels of its own', async (context) => {
+    const between = (fromMs: number, toMs: number) => (ms: number) => (ms > fromMs && ms < toMs ? null : 1);
+    const { highest } = await serve(kind, context, [
+      ...['up', 'up instance=b', 'queue instance=b', 'ended instance=b', 'states state=idle'].map((text) =>
+        scraped(text),
+      ),
+      ...['queue', 'solo', 'states state=busy'].map((text) => scraped(text, between(20_000, 45_000))),
+      scraped('ended', between(20_000, Infinity)),
+      scraped('once', between(20_000, 25_000)),
+    ]);
+    for (const query of ['max(queue)', 'max(solo) or vector(0)', 'max(ended)'])
+      expect.soft(await highest(query), query).toEqual(saying('a (job shop) answered without a series'));
+    for (const query of ['max(states)', 'max(states{state="busy"}) or vector(0)', 'max(once) or vector(0)'])
+      expect.soft(await highest(query), query).toBe(1);
+  });
 }
 
 describe('Prometheus', () => testsOf('prometheus'));
