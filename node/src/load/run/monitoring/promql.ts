@@ -20,6 +20,8 @@ export interface QueryParts {
   readonly hasUnknownWindow: boolean;
   /** Whether it gives values also while a selector has no series, as with `or vector(0)`. */
   readonly mayLackSeries: boolean;
+  /** Whether `offset` or `@` moves each selector to another time. */
+  readonly isShifted: boolean;
   /** The parts that must give a value while all their selectors have samples, and whose lack the query would hide. */
   readonly operands: readonly Operand[];
   /** Such as `job="shop"`, if all selectors have it. */
@@ -52,6 +54,7 @@ export function partsOf(query: string): QueryParts {
     },
   });
   const jobMatcher = jobs.size === 1 ? [...jobs][0]! : '';
+  const isShifted = isValid && selectors.size > 0 && !readsPresent(tree.topNode);
   const operands = isValid && mayLackSeries ? operandsIn(tree.topNode, query) : [];
   return {
     selectors: isValid ? [...selectors] : [],
@@ -59,6 +62,7 @@ export function partsOf(query: string): QueryParts {
     windowMs,
     hasUnknownWindow,
     mayLackSeries,
+    isShifted,
     operands,
     jobMatcher,
   };
@@ -93,4 +97,15 @@ function operandsIn(node: Node, query: string): readonly Operand[] {
   const mayBeEmpty = selectors.length > 1 || nodes.some(({ name }) => name === 'FunctionCall');
   const isRange = functionOf(node.parent?.parent) === 'AbsentOverTime';
   return mayBeEmpty && selectors.length > 0 && !isRange ? [{ text: query.slice(node.from, node.to), selectors }] : [];
+}
+
+function readsPresent(node: Node, isMoved = false): boolean {
+  const movesLast = isMoved || ['OffsetExpr', 'StepInvariantExpr'].includes(node.name);
+  // The parser puts all of `x - x` below the `offset` that follows it, although that moves only the last operand.
+  if (movesLast && !['OffsetExpr', 'StepInvariantExpr', 'BinaryExpr', 'UnaryExpr'].includes(node.name)) return false;
+  const last = node.name === 'BinaryExpr' ? 1 : 0;
+  return (
+    node.name === 'VectorSelector' ||
+    childrenOf(node).some((child, at) => readsPresent(child, movesLast && at === last))
+  );
 }

@@ -9,6 +9,9 @@ import { type AnsweredSeries, type MetricSource, QueryFailure, queryRange, type 
 /** Each selector costs two further requests. */
 const maxSelectors = 5;
 
+const shifted =
+  'its query reads another time than the load, because each selector has an offset or @; remove that from one';
+
 interface QueriedRun {
   /** By the clock of the server. */
   readonly startUnixMs: number;
@@ -112,7 +115,7 @@ export async function readMetric(
   // Apart from remarks on the query, Prometheus and its relatives warn if one of their stores has not answered.
   const partial = isPrometheus ? warnings.find((text) => !text.startsWith('PromQL ')) : undefined;
   const warned = (text: string | undefined): string | undefined => text && `${source.name} warns: ${text}`;
-  const missing = reading.missing ?? warned(partial);
+  const missing = parts.isShifted ? shifted : (reading.missing ?? warned(partial));
   const notes = [...(reading.notes ?? []), (partial ? undefined : warned(warnings[0])) ?? []].flat();
   const unchecked = failure
     ? `a query that tutti adds has failed: ${failure.message}`

@@ -103,6 +103,25 @@ function testsOf(kind: Kind): void {
     for (const query of ['max(states)', 'max(states{state="busy"}) or vector(0)', 'max(once) or vector(0)'])
       expect.soft(await highest(query), query).toBe(1);
   });
+
+  it('takes no other time for that of the load', async (context) => {
+    const { highest } = await serve(kind, context, [scraped('up'), scraped('queue')]);
+    for (const query of [
+      'max(queue offset 20s)',
+      'max(queue @ start())',
+      'max_over_time(queue[20s] offset 1m) or vector(0)',
+      'max_over_time((queue * up)[20s:5s] offset 1m)',
+      'queue offset 1m * queue offset 2m',
+    ])
+      expect.soft(await highest(query), query).toEqual(saying('reads another time than the load'));
+    for (const query of [
+      'queue / queue offset 1m',
+      'queue offset 1m / queue',
+      '2 * queue + -queue @ start()',
+      'queue * max_over_time(queue[20s] offset 1m)',
+    ])
+      expect.soft(await highest(query), query).toBe(1);
+  });
 }
 
 describe('Prometheus', () => testsOf('prometheus'));
