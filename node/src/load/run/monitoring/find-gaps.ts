@@ -54,12 +54,19 @@ export const timeText = (fromMs: number, toMs: number): string =>
   toMs > fromMs ? `from ${clockTime(Math.max(0, fromMs))} to ${clockTime(toMs)}` : `at ${clockTime(Math.max(0, toMs))}`;
 
 /** Returns the gap between two samples that follow each other, if there is one. `lack` says what it lacks. */
-function gapBetween(fromMs: number, toMs: number, usualMs: number, frame: Frame, lack: string): readonly Gap[] {
+function gapBetween(
+  fromMs: number,
+  toMs: number,
+  usualMs: number,
+  frame: Frame,
+  lack: string,
+  advice = 'if its values come late, raise monitoring.delay',
+): readonly Gap[] {
   const { durationMs, stepMs, windowMs } = frame;
   const intervalMs = usualMs || frame.sampleMs;
   if (fromMs >= durationMs) return [];
   if (toMs === Infinity) {
-    const reason = `${lack} after ${clockTime(Math.max(0, fromMs))}; if its values come late, raise monitoring.delay`;
+    const reason = `${lack} after ${clockTime(Math.max(0, fromMs))}; ${advice}`;
     return [gapOf(fromMs, toMs, intervalMs, reason)];
   }
   // A sample from after the load says nothing about it, unless the query looks back that far.
@@ -82,13 +89,19 @@ export function gapsIn(
   { newest, intervalMs }: Track,
   frame: Frame,
   lack: string,
-  { server, mayLack }: { readonly server: readonly Gap[]; readonly mayLack: boolean },
+  {
+    server,
+    mayLack,
+    hasOthers,
+  }: { readonly server: readonly Gap[]; readonly mayLack: boolean; readonly hasOthers: boolean },
 ): readonly Gap[] {
   const shown = [[-Infinity, 0] as const, ...shownIn(newest, frame).toSorted(([one], [other]) => one - other)];
   return shown.flatMap(([fromMs, untilMs], at) => {
     const toMs = shown[at + 1]?.[0] ?? Infinity;
     const hasEnded = untilMs < toMs && untilMs <= Math.min(frame.lastStepMs, fromMs + 2 * (intervalMs + frame.stepMs));
-    if (at > 0 && !(mayLack && hasEnded)) return gapBetween(fromMs, toMs, intervalMs, frame, lack);
+    const advice =
+      hasEnded && hasOthers ? 'if its instance was removed, aggregate the query, as in max(...)' : undefined;
+    if (at > 0 && !(mayLack && hasEnded)) return gapBetween(fromMs, toMs, intervalMs, frame, lack, advice);
     return server.map((gap) => ({ ...gap, fromMs: Math.max(fromMs, gap.fromMs), toMs: Math.min(toMs, gap.toMs) }));
   });
 }

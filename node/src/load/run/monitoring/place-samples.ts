@@ -74,10 +74,14 @@ export function readingFrom(
       const subject = own ? `its series ${own}` : 'it';
       return [
         ...tracks.flatMap((track, at) => [
-          ...gapsIn(track, frame, `${subject} has no samples`, { server, mayLack: parts.mayLackSeries }),
+          ...gapsIn(track, frame, `${subject} has no samples`, {
+            server,
+            mayLack: parts.mayLackSeries,
+            hasOthers: own !== '',
+          }),
           ...staleIn(track, frame, parts.repeated.has(parts.selectors[at]!)),
         ]),
-        ...(tracks.length > 0
+        ...(tracks.length > 0 || parts.takesTurns
           ? []
           : gapsAmong(
               samples.map(([atMs]) => atMs),

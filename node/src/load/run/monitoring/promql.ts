@@ -20,6 +20,8 @@ export interface QueryParts {
   readonly hasUnknownWindow: boolean;
   /** Whether it gives values also while a selector has no series, as with `or vector(0)`. */
   readonly mayLackSeries: boolean;
+  /** Whether its series take turns, as with `topk`. */
+  readonly takesTurns: boolean;
   /** Whether `offset` or `@` moves each selector to another time. */
   readonly isShifted: boolean;
   /** The parts that must give a value while all their selectors have samples, and whose lack the query would hide. */
@@ -31,7 +33,7 @@ export interface QueryParts {
 /** Never throws: only the server decides whether a query is valid. */
 export function partsOf(query: string): QueryParts {
   const [selectors, repeated, jobs] = [new Set<string>(), new Set<string>(), new Set<string>()];
-  let [windowMs, isValid, hasUnknownWindow, mayLackSeries] = [0, true, false, false];
+  let [windowMs, isValid, hasUnknownWindow, mayLackSeries, takesTurns] = [0, true, false, false, false];
   const tree = parser.parse(query);
   tree.iterate({
     enter({ name, type, from, to, node }) {
@@ -40,6 +42,7 @@ export function partsOf(query: string): QueryParts {
         name === 'MatrixSelector' || name === 'SubqueryExpr' ? /\[\s*(\w+)[^[]*$/.exec(text)?.[1] : undefined;
       if (type.isError) isValid = false;
       if (['Or', 'Unless', 'Absent', 'AbsentOverTime'].includes(name)) mayLackSeries = true;
+      if (name === 'Topk' || name === 'Bottomk') takesTurns = true;
       if (name === 'VectorSelector') {
         selectors.add(text);
         if (node.parent?.name !== 'MatrixSelector') repeated.add(text);
@@ -62,6 +65,7 @@ export function partsOf(query: string): QueryParts {
     windowMs,
     hasUnknownWindow,
     mayLackSeries,
+    takesTurns,
     isShifted,
     operands,
     jobMatcher,

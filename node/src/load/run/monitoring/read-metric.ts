@@ -86,7 +86,9 @@ export async function readMetric(
 
   const first = await askFor(source, query, range, signal);
   const told: (SampleTimes | undefined)[] = [];
-  for (const each of selectors) told.push(await askEdges(groupingOf(first.series), `timestamp(${each})`));
+  // Like an aggregate, `topk` needs samples of all instances, whichever of them it shows.
+  const grouping = parts.takesTurns ? '' : groupingOf(first.series);
+  for (const each of selectors) told.push(await askEdges(grouping, `timestamp(${each})`));
   const times = told.every((each) => each !== undefined) ? told : [];
   const stepsMs = Array.from(
     { length: (range.endMs - range.startMs) / stepMs + 1 },

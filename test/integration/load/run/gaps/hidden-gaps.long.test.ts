@@ -122,6 +122,18 @@ function testsOf(kind: Kind): void {
     ])
       expect.soft(await highest(query), query).toBe(1);
   });
+
+  it('lets topk lose a member that is removed, and advises to aggregate a plain selector', async (context) => {
+    const { highest } = await serve(kind, context, [
+      scraped('up instance=b'),
+      scraped('queue instance=b', () => 5),
+      scraped('up', (ms) => (ms < 30_000 ? 1 : null)),
+      scraped('queue', (ms) => (ms < 15_000 ? 9 : ms < 30_000 ? 1 : null)),
+    ]);
+    expect.soft(await highest('topk(1, queue)')).toBe(9);
+    expect.soft(await highest('bottomk(1, queue)')).toBe(5);
+    expect.soft(await highest('queue')).toMatch(/no samples after 0:2\d; if its instance was removed, aggregate/);
+  });
 }
 
 describe('Prometheus', () => testsOf('prometheus'));
