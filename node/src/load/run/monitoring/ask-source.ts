@@ -6,7 +6,7 @@ import type { MetricQuery, Monitoring } from '../../plan/monitoring.ts';
 import { noSeriesAdvice, withZeros } from './place-samples.ts';
 import { partsOf } from './promql.ts';
 import { hurried, type MetricSource, QueryFailure } from './query-range.ts';
-import { askFor, readMetric } from './read-metric.ts';
+import { askFor, readMetric, unmatchedIn } from './read-metric.ts';
 import { type MeasuredTime, sourceOffsetMs, TimeOfLoad } from './time-of-load.ts';
 
 // When to ask a source, and for how long to keep asking: once before the load, and after it until its end has arrived.
@@ -80,6 +80,11 @@ export async function checkQueries(asking: Asking, warn: (text: string) => void,
     if (series.length === 0 && zeroWith === undefined)
       warn(
         `the metric ${name} has no series yet; unless the service is at zero, ${noSeriesAdvice(partsOf(query).windowMs)}`,
+      );
+    const unmatched = series.length > 0 && !isGoogle(asking) && (await unmatchedIn(source, query, atMs, signal));
+    if (unmatched)
+      warn(
+        `in the metric ${name}, no series matches ${unmatched} yet; unless it exists only after its first event, check its names`,
       );
   }
 }

@@ -1,10 +1,18 @@
 import { groupBy } from '../../../lib/collections.ts';
+import { clip } from '../../../lib/text/clip.ts';
 import { formatCount } from '../../../lib/text/format-number.ts';
 import { type MetricQuery, monitoringLimits } from '../../plan/monitoring.ts';
 import { lookbackMs, silenceQuery } from './find-gaps.ts';
 import { type Answers, readingFrom, type SampleTimes } from './place-samples.ts';
 import { partsOf } from './promql.ts';
-import { type AnsweredSeries, type MetricSource, QueryFailure, queryRange, type QueryRange } from './query-range.ts';
+import {
+  type AnsweredSeries,
+  hurried,
+  type MetricSource,
+  QueryFailure,
+  queryRange,
+  type QueryRange,
+} from './query-range.ts';
 
 /** Each selector costs two further requests. */
 const maxSelectors = 5;
@@ -40,6 +48,27 @@ function byRank(series: readonly AnsweredSeries[]): readonly AnsweredSeries[] {
   for (const [ms, own] of groupBy(points, ([stepMs]) => stepMs))
     own.forEach(([, value], at) => (ranks[at] ??= new Map()).set(ms, value));
   return ranks.map((values, at) => ({ labels: { rank: String(at + 1) }, values }));
+}
+
+/** A warning is not worth a long wait. */
+const warningWithinMs = 3_000;
+
+/** Returns a selector that matches nothing, if the query would hide that. A failure of the source counts as none. */
+export async function unmatchedIn(
+  source: MetricSource,
+  query: string,
+  atMs: number,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { selectors, mayLackSeries } = partsOf(query);
+  const [quick, range] = [hurried(source, () => warningWithinMs), { startMs: atMs, endMs: atMs, stepMs: 60_000 }];
+  try {
+    for (const each of mayLackSeries ? selectors.slice(0, maxSelectors) : [])
+      if ((await queryRange(quick, `count(${each})`, range, signal)).series.length === 0) return clip(each, 120);
+  } catch (error) {
+    if (!(error instanceof QueryFailure)) throw error;
+  }
+  return undefined;
 }
 
 /** Reads what a source has of a metric for a run so far. Rejects like `askFor`, but not for a query that tutti adds. */

@@ -293,6 +293,15 @@ describe('before the load', () => {
     });
   });
 
+  it('a selector that matches nothing is a warning, also if the query has a series', async () => {
+    const of = (query: string): Partial<Scene> => ({ monitoring: { queries: [{ name: 'x', query }] } });
+    const mistyped = of('(sum(rate(erors[1m])) or vector(0)) / sum(x)');
+    expect((await check(mistyped)).warnings).toEqual([expect.stringContaining('no series matches erors')]);
+    expect((await check(of('sum(x) or vector(0)'))).warnings).toEqual([]);
+    const intercept = (query: string) => (query.startsWith('count(') ? refusal(503) : undefined);
+    expect(await check({ ...mistyped, intercept })).toMatchObject({ refused: undefined, warnings: [] });
+  });
+
   it('a Prometheus that is starting gets a minute, and other failures a few seconds', async () => {
     const until = (untilMs: number, status: number): Partial<Scene> => ({
       intercept: (_, nowMs) => (nowMs < untilMs ? refusal(status) : undefined),
