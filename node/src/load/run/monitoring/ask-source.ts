@@ -79,7 +79,7 @@ export async function checkQueries(asking: Asking, warn: (text: string) => void,
       });
     if (series.length === 0 && zeroWith === undefined)
       warn(
-        `the metric ${name} has no series yet; unless the service is at zero, ${noSeriesAdvice(partsOf(query).windowMs)}`,
+        `the metric ${name} has no series yet; unless the service is at zero, ${noSeriesAdvice(partsOf(query).shortestWindowMs)}`,
       );
     const unmatched = series.length > 0 && !isGoogle(asking) && (await unmatchedIn(source, query, atMs, signal));
     if (unmatched)

@@ -50,8 +50,10 @@ export const gapOf = (fromMs: number, toMs: number, intervalMs: number, reason: 
   ...(!isFinal && toMs - Math.max(0, fromMs) <= 2.5 * intervalMs && { isBrief: true }),
 });
 
-export const timeText = (fromMs: number, toMs: number): string =>
-  toMs > fromMs ? `from ${clockTime(Math.max(0, fromMs))} to ${clockTime(toMs)}` : `at ${clockTime(Math.max(0, toMs))}`;
+export function timeText(fromMs: number, toMs: number, durationMs: number): string {
+  const [startMs, endMs] = [Math.max(0, fromMs), Math.min(toMs, durationMs)];
+  return endMs > startMs ? `from ${clockTime(startMs)} to ${clockTime(endMs)}` : `at ${clockTime(startMs)}`;
+}
 
 /** Returns the gap between two samples that follow each other, if there is one. `lack` says what it lacks. */
 function gapBetween(
@@ -74,7 +76,9 @@ function gapBetween(
     return [gapOf(0, toMs, 0, `${lack} during the load; run for longer, or scrape more often`)];
   // An emptied server has no earlier sample, and a sound one would have had it just before the load.
   if (toMs - Math.max(fromMs, -intervalMs / 2) <= 1.5 * intervalMs + stepMs) return [];
-  return [gapOf(fromMs, toMs - intervalMs, intervalMs, `${lack} ${timeText(fromMs, toMs)}`, toMs >= durationMs)];
+  return [
+    gapOf(fromMs, toMs - intervalMs, intervalMs, `${lack} ${timeText(fromMs, toMs, durationMs)}`, toMs >= durationMs),
+  ];
 }
 
 /** Returns the gaps after the first of these times, which must be in order. */
@@ -145,7 +149,7 @@ export function silenceIn({ labels, values }: AnsweredSeries, intervalMs: number
     if (values.has(stepMs + frame.stepMs)) return [];
     // After five minutes the query forgets the instance, which may still be silent.
     const toMs = stepMs - firstMs > lookbackMs - 2 * (intervalMs + frame.stepMs) ? frame.durationMs : lastMs;
-    const reason = `${lack} ${timeText(firstMs, lastMs)}`;
+    const reason = `${lack} ${timeText(firstMs, lastMs, frame.durationMs)}`;
     return gapOf(firstMs - intervalMs, toMs, intervalMs, reason, lastMs + intervalMs > frame.durationMs);
   });
 }

@@ -62,8 +62,9 @@ export function readingFrom(
   // Within one interval, each instance has had the sample that describes the end of the load.
   const endMs = standIn ? Infinity : (times.find((atMs) => atMs >= durationMs) ?? Infinity) + intervalMs;
   const server = scrapes ? serverGaps(scrapes, frame) : [];
+  const silences = answers.silent.flatMap((each) => silenceIn(each, intervalMs, frame));
   const found = [
-    ...answers.silent.flatMap((each) => silenceIn(each, intervalMs, frame)),
+    ...silences,
     ...(standIn ? server : []),
     ...answers.operands.flatMap(({ text, selectors, steps }) => {
       const tracks = selectors.map((each) => trackBehind({}, answers.times[parts.selectors.indexOf(each)]!, frame));
@@ -102,8 +103,15 @@ export function readingFrom(
   const unmatched = parts.selectors
     .filter((_, at) => answers.times[at]?.newest.length === 0)
     .map((each) => clip(each, 120));
-  if (placed.length === 0)
-    return { name, series, missing: whyEmpty(unmatched[0], parts, answers.times, frame), isWhole: false };
+  if (placed.length === 0) {
+    const silence = silences.find(({ fromMs, toMs }) => fromMs === 0 && toMs > durationMs - intervalMs);
+    return {
+      name,
+      series,
+      missing: silence?.reason ?? whyEmpty(unmatched[0], parts, answers.times, frame),
+      isWhole: false,
+    };
+  }
   const unseen =
     series.length > 0
       ? 'it was not sampled during the load; run for longer, or scrape more often'
@@ -186,7 +194,7 @@ function oddValuesIn(
   return stretchesOf(samples, isLost).map((stretch) => {
     const [fromMs, toMs] = [stretch[0]![0], stretch.at(-1)![0]];
     const isInfinite = stretch.some(([, value]) => !Number.isNaN(value));
-    const reason = `${subject} is ${isInfinite ? 'infinite, as after a division by zero,' : 'NaN'} ${timeText(fromMs, toMs)}`;
+    const reason = `${subject} is ${isInfinite ? 'infinite, as after a division by zero,' : 'NaN'} ${timeText(fromMs, toMs, durationMs)}`;
     return gapOf(fromMs - intervalMs, toMs + 1, intervalMs, reason, isInfinite);
   });
 }
@@ -199,7 +207,7 @@ function whyEmpty(
 ): string {
   if (unmatched !== undefined)
     return `it has no series, because none matches ${unmatched}; check the names, and if that series exists only after its first event, end the query with "or vector(0)"`;
-  if (times.length === 0) return `it has no series; ${noSeriesAdvice(frame.windowMs)}`;
+  if (times.length === 0) return `it has no series; ${noSeriesAdvice(parts.shortestWindowMs)}`;
   const tracks = times.map((each) => trackBehind({}, each, frame));
   const advice =
     windowAdvice(parts, tracks) ?? `leave a comparison such as "> 500" to the threshold, and ${labelAdvice}`;
@@ -208,7 +216,7 @@ function whyEmpty(
 
 const labelAdvice = 'check that the labels on both sides of an operator match';
 
-const windowAdvice = ({ windowMs }: QueryParts, tracks: readonly Track[]): string | undefined =>
+const windowAdvice = ({ shortestWindowMs: windowMs }: QueryParts, tracks: readonly Track[]): string | undefined =>
   windowMs > 0 && tracks.some(({ intervalMs }) => windowMs < 2 * intervalMs)
     ? `make its window of ${formatDurationMs(windowMs)} three times as long as the time between two scrapes`
     : undefined;

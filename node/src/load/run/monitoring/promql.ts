@@ -14,8 +14,10 @@ export interface QueryParts {
   readonly selectors: readonly string[];
   /** The selectors without a window, which give the last sample of a series even if that is minutes old. */
   readonly repeated: ReadonlySet<string>;
-  /** The longest time over which it looks back, such as a minute for `rate(x[1m])` or `job:x:rate1m`. 0 if it reads single samples. */
+  /** The longest time over which it looks back, such as a minute for `rate(x[1m])` or `job:x:rate1m`. 0 if it reads only the last samples. */
   readonly windowMs: number;
+  /** The shortest window that is written in it, or 0. */
+  readonly shortestWindowMs: number;
   /** Whether it reads a recording rule whose name does not tell its window. */
   readonly hasUnknownWindow: boolean;
   /** Whether it gives values also while a selector has no series, as with `or vector(0)`. */
@@ -34,6 +36,7 @@ export interface QueryParts {
 export function partsOf(query: string): QueryParts {
   const [selectors, repeated, jobs] = [new Set<string>(), new Set<string>(), new Set<string>()];
   let [windowMs, isValid, hasUnknownWindow, mayLackSeries, takesTurns] = [0, true, false, false, false];
+  const written: number[] = [];
   const tree = parser.parse(query);
   tree.iterate({
     enter({ name, type, from, to, node }) {
@@ -53,7 +56,10 @@ export function partsOf(query: string): QueryParts {
         hasUnknownWindow ||= operations !== undefined && window === undefined;
       }
       const parsed = parseDurationMs(window ?? '');
-      if (parsed.ok) windowMs = Math.max(windowMs, parsed.value);
+      if (!parsed.ok) return;
+      if (name !== 'VectorSelector') written.push(parsed.value);
+      // These take the last two samples, however long their window is.
+      if (!['Irate', 'Idelta'].includes(functionOf(node.parent?.parent))) windowMs = Math.max(windowMs, parsed.value);
     },
   });
   const jobMatcher = jobs.size === 1 ? [...jobs][0]! : '';
@@ -63,6 +69,7 @@ export function partsOf(query: string): QueryParts {
     selectors: isValid ? [...selectors] : [],
     repeated,
     windowMs,
+    shortestWindowMs: written.length > 0 ? Math.min(...written) : 0,
     hasUnknownWindow,
     mayLackSeries,
     takesTurns,

@@ -134,6 +134,21 @@ function testsOf(kind: Kind): void {
     expect.soft(await highest('bottomk(1, queue)')).toBe(5);
     expect.soft(await highest('queue')).toMatch(/no samples after 0:2\d; if its instance was removed, aggregate/);
   });
+
+  it('names a target that is down, and tells only of the time of the load', async (context) => {
+    const server = await serve(kind, context, [
+      scraped('up', (ms) => Number(ms < -20_000)),
+      scraped('solo', (ms) => (ms < -20_000 ? 1 : null)),
+      scraped('up instance=b'),
+      scraped('work instance=b', (ms) => 400 + ms / 1_000),
+    ]);
+    expect.soft(await server.highest('max(solo)')).toBe('Prometheus could not scrape a (job shop) from 0:00 to 1:00');
+    for (const query of ['irate(work[5m])', 'idelta(work[5m])']) {
+      const { resolutionMs, notes } = await server.read(query, durationMs);
+      expect.soft({ resolutionMs, notes }, query).toEqual({ resolutionMs: everyMs });
+    }
+    expect.soft(await server.highest('sum(irate(work[4s])) / sum(rate(work[1m]))')).toEqual(tooShort);
+  });
 }
 
 describe('Prometheus', () => testsOf('prometheus'));
