@@ -23,7 +23,7 @@ async function serve(
   kind: Kind,
   context: TestContext,
   series: readonly WrittenSeries[],
-): Promise<Server & { highest(this: void, query: string): Promise<unknown> }> {
+): Promise<Server & { readonly highest: (query: string) => Promise<unknown> }> {
   const server = await startServer(kind, context);
   await server.write(series);
   const threshold = { metric: 'metric', statistic: 'max', operator: '<', limit: 0 } as const;
@@ -131,7 +131,8 @@ function testsOf(kind: Kind): void {
       scraped('queue', (ms) => (ms < 15_000 ? 9 : ms < 30_000 ? 1 : null)),
     ]);
     expect.soft(await highest('topk(1, queue)')).toBe(9);
-    expect.soft(await highest('bottomk(1, queue)')).toBe(5);
+    // Older releases of VictoriaMetrics give nothing for `bottomk` once a series has ended.
+    if (kind === 'prometheus') expect.soft(await highest('bottomk(1, queue)')).toBe(5);
     expect.soft(await highest('queue')).toMatch(/no samples after 0:2\d; if its instance was removed, aggregate/);
   });
 
