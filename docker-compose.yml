@@ -46,7 +46,7 @@ x-environment: &environment
   CLUSTER_BIND_ADDR: 0.0.0.0:7000
   CLUSTER_HEALTH_ADDR: 0.0.0.0:8080
   # Safe here, because only this machine can reach the nodes: the project has its own network, and publishes ports only on
-  # 127.0.0.1. Anywhere else, set up mutual TLS, API_AUTH_TOKEN and HTTPS, because CLUSTER_SECRET alone encrypts nothing.
+  # 127.0.0.1. Anywhere else, set CLUSTER_SECRET and API_AUTH_TOKEN, and set up HTTPS.
   CLUSTER_INSECURE: 'true'
   # One generator for each node, because all containers share the cores of this machine.
   GENERATORS: '1'

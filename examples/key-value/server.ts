@@ -77,7 +77,14 @@ const log: Log = { debug: () => undefined, info: say('info'), warn: say('warn'),
 async function start(settings: Settings): Promise<void> {
   const { id, http, ...member } = settings;
   const store = new KeyValueStore();
-  const consensus = await openMember<Answer>({ id, ...member, stateMachine: store, log });
+  const secret = process.env['CLUSTER_SECRET'];
+  const consensus = await openMember<Answer>({
+    id,
+    ...member,
+    ...(secret !== undefined && { secret }),
+    stateMachine: store,
+    log,
+  });
   // Called in the turn in which the member was opened, so that no event is missed.
   const { port } = await serve({
     consensus,

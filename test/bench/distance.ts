@@ -1,5 +1,6 @@
 // What distance costs three nodes with round trips of 100, 190 and 250 ms, by the counts and the clock of the target:
 //   scripts/with-node test/bench/distance.ts [timings, wan auto]
+// With CLUSTER_SECRET_FILE set, the nodes use that secret.
 // Prints a line of JSON for each choice of timings. Needs Linux, Go, and root or user namespaces.
 import { loadavg } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';

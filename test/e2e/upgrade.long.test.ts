@@ -51,12 +51,17 @@ it.for<Release>([previousRelease, 'first'])(
   },
 );
 
-it.for<Release>([previousRelease, ...soakOnly<Release>('first')])(
-  'new nodes and those of the %s release refuse each other, until the manual makes the cluster whole',
-  async (release, context) => {
+type Mix = [Release, Record<string, string>];
+
+it.for<Mix>([
+  [previousRelease, { CLUSTER_SECRET: 'the secret of this cluster' }],
+  ...soakOnly<Mix>([previousRelease, {}], ['first', {}]),
+])(
+  'new nodes and those of the %s release refuse each other, until the manual makes the cluster whole: %j',
+  async ([release, environment], context) => {
     const released = await releaseOrSkip(context, release);
     const [cluster, recorder] = [await clusterForTest(3), await recorderForTest()];
-    const start: Start = (id, program) => cluster.startNode(id, {}, {}, program);
+    const start: Start = (id, program) => cluster.startNode(id, {}, environment, program);
     const replace = async (id: string): Promise<void> => {
       await cluster.processes.kill(id, 'SIGTERM');
       start(id);
@@ -64,6 +69,9 @@ it.for<Release>([previousRelease, ...soakOnly<Release>('first')])(
         (await cluster.health(id)).problems.some(({ reason }) => remedy.test(reason)),
       );
       await logsRemedy(cluster, id);
+      await cluster.until(`${id} to name the old release`, () =>
+        cluster.log(id).some(({ msg }) => /from \S+ runs tutti 0\.9\.0/.test(msg)),
+      );
     };
     const expectSplit = (pair: readonly [string, string], single: string): Promise<unknown> =>
       cluster.until(`${pair.join(' and ')} to have a leader without ${single}`, async () => {

@@ -12,3 +12,4 @@ export { PeerCredentials } from './transport/grpc/peer-credentials.ts';
 export { PreJoinListener } from './transport/peers/pre-join-listener.ts';
 export { checkUsable, type NodeKeys, parseKeyPair, parseKeys, rejectedKeysMessage } from './transport/tls/keys.ts';
 export { TlsClient } from './transport/tls/mutual-tls.ts';
+export { keysFor } from './transport/tls/secret-keys.ts';

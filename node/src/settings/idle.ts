@@ -60,6 +60,11 @@ function withoutEffect<Name extends SettingName>(
 function usesOf(read: Settings): readonly Use<SettingName>[] {
   const { configSource, discoveryMode, gcsApiEndpoint, timings } = read;
   return [
+    {
+      when: 'CLUSTER_TLS_CERT_FILE is unset',
+      isMet: read.tlsCertFile === null,
+      names: [read.secretFile === null ? 'secret' : 'secretFile'],
+    },
     { when: 'CLUSTER_STORAGE is postgres', isMet: read.storage === 'postgres', names: ['postgresUrl'] },
     { when: 'DISCOVERY_MODE is static', isMet: discoveryMode === 'static', names: ['nodes', 'elastic'] },
     {

@@ -189,7 +189,7 @@ export const settings = {
   secret: secret(
     'CLUSTER_SECRET',
     z.string().min(16, 'must have at least 16 characters'),
-    'A secret that all nodes share. When they connect, they prove to each other that they know it. It encrypts nothing: plans, with the passwords and tokens in them, cross the network unencrypted unless mutual TLS is set up as well. Addresses other than loopback require this secret or mutual TLS.',
+    'A random secret that all nodes share. They derive their keys for mutual TLS from it, which encrypts their traffic and keeps other nodes out. Addresses other than loopback require this secret or CLUSTER_TLS_CERT_FILE, which takes its place.',
   ),
   secretFile: optional(
     'CLUSTER_SECRET_FILE',

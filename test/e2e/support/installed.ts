@@ -108,14 +108,15 @@ export async function expectToRun(program: string, nodeVersion: string): Promise
   expect(expectCompleted(await ended(program, alone, { nodeVersion })).books.planned).toBe(20);
 }
 
-/** Checks `tutti run`, and two nodes that run a plan together and serve the live page. */
+/** Checks `tutti run`, and two nodes with a secret that run a plan together and serve the live page. */
 export async function expectToWork(program: string, nodeVersion: string): Promise<void> {
   await expectToRun(program, nodeVersion);
   const cluster = await TestCluster.prepare(2);
   const [path] = nodeFolder(nodeVersion);
   try {
     const variables = path === undefined ? {} : { PATH: `${path}${delimiter}${process.env['PATH'] ?? ''}` };
-    for (const { id } of cluster.members) cluster.startNode(id, {}, variables, program);
+    for (const { id } of cluster.members)
+      cluster.startNode(id, {}, { ...variables, CLUSTER_SECRET: 'the secret of this cluster' }, program);
     await cluster.formed();
     const node = `http://${cluster.members[0]!.api}`;
     const report = expectCompleted(

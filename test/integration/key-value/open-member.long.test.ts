@@ -122,7 +122,7 @@ describe('openMember', () => {
       [{ nodes: 'a=127.0.0.1:99999' }, 'nodes: element 1 ("a=127.0.0.1:99999"): "99999" is not a port (1 to 65535)'],
       [{ nodes: 'a=127.0.0.1:17723,b=127.0.0.1:17723' }, 'used by element 1'],
       [{ bind: '127.0.0.1:x' }, 'bind: "x" is not a port'],
-      [{ bind: '0.0.0.0:17723' }, 'set tls, or secret'],
+      [{ bind: '0.0.0.0:17723' }, 'set secret or tls'],
       [{ nodes: 'a=192.0.2.1:17723' }, '192.0.2.1 can be reached from other machines'],
       [{ secret: '' }, 'the secret is empty'],
       // As from `join(undefined ?? '')`: it would be the process's working directory.

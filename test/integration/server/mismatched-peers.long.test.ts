@@ -85,7 +85,7 @@ describe('both sides report a peer that does not match the list', () => {
     nodes = await LocalNodes.prepare(2);
     await nodes.start('a', { secret: 'the-first-secret-of-all' });
     await nodes.start('b', { secret: 'quite-another-secret-it-is' });
-    for (const id of ['a', 'b']) await expectProblem(id, /the cluster secrets of node "[ab]".* differ/);
+    for (const id of ['a', 'b']) await expectProblem(id, /listed as node "[ab]".* the cluster secrets differ/);
     await nodes.restart('b', { secret: 'the-first-secret-of-all' });
     await expectFormed();
   });

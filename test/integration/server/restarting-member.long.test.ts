@@ -24,7 +24,7 @@ it('a restarting member never says that it has no cluster, which would let empty
     self: () => identityOf('b'),
     bind,
     address: nodes.raft('b'),
-    security: { secret: null, tls: null },
+    security: { secret: flags.secret, tls: null },
     clock: systemClock,
     log: silentLog,
   });

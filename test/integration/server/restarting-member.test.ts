@@ -37,7 +37,7 @@ const identifyA = (nodes: LocalNodes) =>
     self: () => identityOf('b'),
     bind: bindOfB(nodes),
     address: nodes.raft('b'),
-    security: { secret: null, tls: null },
+    security: { secret, tls: null },
     clock: systemClock,
     log: silentLog,
   }).identify(nodes.raft('a'));
@@ -61,7 +61,7 @@ describe('a restarting member never says that it has no cluster, which would let
 
   it('while it claims its name in Consul', { tags: 'long' }, async (context) => {
     const consul = await startConsul(context);
-    const flags = { nodes: '', discoveryMode: 'consul', consulAddress: consul.address, expectNodes: '3' };
+    const flags = { nodes: '', discoveryMode: 'consul', consulAddress: consul.address, expectNodes: '3', secret };
     // Without Consul, the claim never ends.
     const { nodes, clusterId } = await stoppedCluster(flags).finally(() => consul.stop());
     const started = nodes.start('a', flags).catch((thrown: unknown) => thrown);

@@ -50,6 +50,15 @@ describe('a setting that has no effect with the others', () => {
     expect(warningsOf({ ...fixedList, ...mode })).toEqual([warning]);
   });
 
+  it('is the cluster secret beside own certificates', () => {
+    const secret = { ...fixedList, CLUSTER_SECRET: 'the secret of this cluster' };
+    const own = { CLUSTER_TLS_CERT_FILE: 'node.pem', CLUSTER_TLS_KEY_FILE: 'node.key', CLUSTER_TLS_CA_FILE: 'ca.pem' };
+    expect(warningsOf(secret)).toEqual([]);
+    expect(warningsOf({ ...secret, ...own })).toEqual([
+      expect.stringMatching(/^CLUSTER_SECRET: has no effect unless CLUSTER_TLS_CERT_FILE is unset/),
+    ]);
+  });
+
   it('may also come from a flag', () => {
     expect(warningsOf(fixedList, { gcsPollSecs: '10' })).toEqual([expect.stringMatching(/^GCS_POLL_SECS: has no/)]);
   });

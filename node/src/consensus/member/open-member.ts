@@ -58,11 +58,11 @@ export interface MemberOptions<Result> {
   /** Where to listen, if not at the address in `nodes` (for example in a container, or on all interfaces). */
   readonly bind?: string;
   /**
-   * A secret that all members share, and prove in each handshake. Required if other machines can reach the port, unless
-   * `tls` is set.
+   * A random secret that all members share, from which they derive their keys for mutual TLS. Required if other
+   * machines can reach the port, unless `tls` is set, which takes its place.
    */
   readonly secret?: string;
-  /** Mutual TLS between the members. A function is called for each new connection, so that keys can be renewed. */
+  /** Your own keys for mutual TLS. A function is called for each new connection, so that keys can be renewed. */
   readonly tls?: TlsIdentity | TlsSource;
   /**
    * Lets observers learn of renewed `tls` keys. The member calls this with a callback; call the callback with the name
@@ -132,6 +132,7 @@ export async function openMember<Result>(options: AnyMemberOptions<Result>): Pro
   const { removeDeadAfterMs, reloads, snapshots } = options;
   checkStorage(options);
   const { founders, ...network } = hasDiscovery(options) ? readOwnAddress(options) : readNetwork(options);
+  if (options.secret !== undefined && options.tls !== undefined) log.warn({}, 'secret is unused, because tls is set');
   const ids = { nodeId: id, fallbackNodeId: id };
   const { storage = 'wal', postgresUrl = '' } = options;
   const directory = await openStorage(options.dataDirectory ?? null, ids, storage, postgresUrl);
@@ -251,8 +252,7 @@ function refuseInsecureBind(bindHost: string, options: SharedOptions): void {
   const hasMutualTls = options.tls !== undefined;
   if (insecureBindProblem({ bindHost, hasSecret, hasMutualTls, insecure: options.insecure === true }) === null) return;
   throw invalid(
-    `${bindHost} can be reached from other machines: set tls, or secret, which keeps strangers out but encrypts ` +
-      'nothing, or set insecure: true to let anyone take part',
+    `${bindHost} can be reached from other machines: set secret or tls, or set insecure: true to let anyone take part`,
   );
 }
 

@@ -13,6 +13,8 @@ export interface TlsIdentity {
   readonly ca: string | Buffer;
   /** Checks only the id in a peer's certificate, not the address. Use it if addresses are not known in advance. */
   readonly anyAddress?: boolean;
+  /** Set by tutti on keys that it has derived from a secret, so that messages name the secret. */
+  readonly isFromSecret?: boolean;
 }
 
 /**
@@ -32,6 +34,7 @@ export interface PeerTransportOptions {
    * The index of this node in `listed`, or, if the list does not contain it, the address at which other nodes reach it.
    */
   readonly selfIndex: number | { readonly host: string; readonly port: number };
+  /** Without `tls`, the keys for mutual TLS are derived from `secret`. With neither, nothing is encrypted. */
   readonly security: { readonly secret: string | null; readonly tls: TlsSource | null };
   /**
    * For clusters with many learners: dials only a few peers at a time, and rarely pings on idle connections with a

@@ -1,5 +1,14 @@
 // Makes X.509 certificates (RFC 5280), because users may have no openssl. A library writes them, and Node.js signs them.
-import { createHash, createPrivateKey, generateKeyPairSync, randomBytes, sign, X509Certificate } from 'node:crypto';
+import {
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  generateKeyPairSync,
+  type KeyObject,
+  randomBytes,
+  sign,
+  X509Certificate,
+} from 'node:crypto';
 import { isIPv4 } from 'node:net';
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
 import * as x509 from '@peculiar/asn1-x509';
@@ -21,8 +30,8 @@ const sequenceTag = 0x30;
 const hourMs = 3_600_000;
 
 /** Creates a self-signed authority. If `days` is Infinity, no date limits it, so no clock has to be right. */
-export function makeAuthority(name: string, days: number): KeyAndCertificate {
-  return create(name, null, days, [
+export function makeAuthority(name: string, days: number, key: KeyObject = newKey()): KeyAndCertificate {
+  return create(name, key, null, days, [
     extension(x509.id_ce_basicConstraints, new x509.BasicConstraints({ cA: true }), true),
     extension(x509.id_ce_keyUsage, new x509.KeyUsage(x509.KeyUsageFlags.keyCertSign), true),
   ]);
@@ -44,7 +53,7 @@ export function issueCertificate(
   const { subject, subjectPublicKeyInfo, extensions } = AsnConvert.parse(parsed.raw, x509.Certificate).tbsCertificate;
   const ownId = extensions?.find(({ extnID }) => extnID === x509.id_ce_subjectKeyIdentifier)?.extnValue;
   const keyIdentifier = ownId ? AsnConvert.parse(ownId, x509.KeyIdentifier) : keyIdOf(subjectPublicKeyInfo);
-  return create('tutti', { key, subject }, days, [
+  return create('tutti', newKey(), { key, subject }, days, [
     extension(x509.id_ce_subjectAltName, new x509.SubjectAlternativeName(names.map(alternativeName))),
     extension(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage([x509.id_kp_serverAuth, x509.id_kp_clientAuth])),
     // While one authority replaces another of the same name, only this id tells them apart.
@@ -58,18 +67,25 @@ export function hasExplicitCurve({ publicKey, raw }: X509Certificate): boolean {
   return publicKey.asymmetricKeyType === 'ec' && new Uint8Array(parameters!)[0] === sequenceTag;
 }
 
-/** Without an issuer, the new key signs its own certificate. */
+function newKey(): KeyObject {
+  const { privateKey } = generateKeyPairSync('ec', {
+    namedCurve: 'P-256',
+    publicKeyEncoding: { type: 'spki', format: 'pem' },
+    privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
+  });
+  return createPrivateKey(privateKey);
+}
+
+/** Without an issuer, the key signs its own certificate. */
 function create(
   name: string,
+  privateKey: KeyObject,
   issuer: { readonly key: string; readonly subject: x509.Name } | null,
   days: number,
   extensions: readonly x509.Extension[],
 ): KeyAndCertificate {
-  const { publicKey, privateKey: key } = generateKeyPairSync('ec', {
-    namedCurve: 'P-256',
-    publicKeyEncoding: { type: 'spki', format: 'der' },
-    privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
-  });
+  const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+  const publicKey = createPublicKey(privateKey).export({ type: 'spki', format: 'der' });
   const subject = nameOf(name);
   const signer = issuer ?? { key, subject };
   const signature = signatures[createPrivateKey(signer.key).asymmetricKeyType!];

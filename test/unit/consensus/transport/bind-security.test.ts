@@ -26,7 +26,7 @@ describe('insecureBindProblem', () => {
     '',
   ])('rejects %s without security, and lists the remedies', (bindHost) => {
     expect(insecureBindProblem({ ...open, bindHost })).toMatch(
-      /^CLUSTER_BIND_ADDR: .*CLUSTER_TLS_CERT_FILE.*CLUSTER_SECRET.*encrypts nothing.*127\.0\.0\.1.*CLUSTER_INSECURE=true/,
+      /^CLUSTER_BIND_ADDR: .*CLUSTER_SECRET.*CLUSTER_TLS_CERT_FILE.*127\.0\.0\.1.*CLUSTER_INSECURE=true/,
     );
   });
 

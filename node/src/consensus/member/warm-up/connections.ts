@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import { systemClock } from '../../../lib/clock.ts';
 import { silentLog } from '../../../lib/log.ts';
@@ -20,8 +19,7 @@ const ids = ['a', 'b'] as const;
 export async function warmUpConnections(createTransport: CreateTransport): Promise<void> {
   const signal = AbortSignal.timeout(patienceMs);
   const listed = await Promise.all(ids.map(async (id) => ({ id, host: '127.0.0.1', port: await freePort() })));
-  const secret = randomUUID();
-  const [survivor, leader] = ids.map((_, at) => new WarmUpPeer(createTransport, listed, at, secret)) as [
+  const [survivor, leader] = ids.map((_, at) => new WarmUpPeer(createTransport, listed, at)) as [
     WarmUpPeer,
     WarmUpPeer,
   ];
@@ -37,14 +35,14 @@ class WarmUpPeer {
   readonly #transport: Transport;
   readonly #seen = new EventEmitter();
 
-  constructor(createTransport: CreateTransport, listed: readonly ListedPeer[], selfIndex: number, secret: string) {
+  constructor(createTransport: CreateTransport, listed: readonly ListedPeer[], selfIndex: number) {
     const self = identityOf(listed[selfIndex]!.id!);
     this.#transport = createTransport({
       self: () => self,
       bind: listed[selfIndex]!,
       listed,
       selfIndex,
-      security: { secret, tls: null },
+      security: { secret: null, tls: null },
       clock: systemClock,
       log: silentLog,
     });

@@ -2,7 +2,7 @@ import type { NodeId } from '../../raft/types.ts';
 import type { PeerFrame, PeerIdentity } from '../transport.ts';
 
 /** Increase this when an older node would misunderstand a newer one (proto/tutti/peer/v1/peer.proto). */
-export const protocolVersion = 6;
+export const protocolVersion = 7;
 
 /** The dialler's first frame. */
 export interface Hello {
@@ -13,19 +13,16 @@ export interface Hello {
   readonly address: string;
   /** The id that the dialler's list has for the dialled address. */
   readonly expectedId: NodeId | null;
-  readonly nonce: Uint8Array;
 }
 
 export interface Welcome {
   readonly kind: 'welcome';
   readonly protocolVersion: number;
   readonly identity: PeerIdentity;
-  readonly nonce: Uint8Array;
 }
 
 export interface Admitted {
   readonly kind: 'admitted';
-  readonly mac: Uint8Array;
   /** A configuration problem that does not prevent the connection, for the operator; null if there is none. */
   readonly notice: string | null;
 }
@@ -33,7 +30,7 @@ export interface Admitted {
 type HandshakeFrame =
   | Hello
   | Welcome
-  | { readonly kind: 'proof'; readonly mac: Uint8Array }
+  | { readonly kind: 'confirm' }
   | Admitted
   | { readonly kind: 'refused'; readonly reason: string };
 

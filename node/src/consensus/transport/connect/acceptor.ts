@@ -9,12 +9,14 @@ import {
   type PeerDirectory,
   type ProvenPeer,
 } from '../handshake/handshake.ts';
+import { findVersionMismatch } from '../handshake/versions.ts';
 import type { AddServices } from '../grpc/services.ts';
 import type { TlsSource } from '../options.ts';
 import { type InboundHandlers, InboundLink } from '../stream/inbound-link.ts';
 import { closeTimeoutMs, PeerStream } from '../stream/peer-stream.ts';
 import { remoteHost } from '../stream/remote-address.ts';
 import type { FrameConnection, Wire } from '../stream/wire.ts';
+import { sameKeysRemedy } from '../tls/failures.ts';
 import type { PeerIdentity } from '../transport.ts';
 import { type DetectedProtocol, PeerListener } from './listener.ts';
 
@@ -100,7 +102,7 @@ export class Acceptor {
   #refuseProtocol(connection: FrameConnection, remote: string, wire: Wire): void {
     const stream = new PeerStream(connection, this.#options.clock, {
       onFrame: (frame) => {
-        const reason = this.#protocolMismatch(remote, wire);
+        const reason = this.#protocolMismatch(remote, wire, frame);
         this.#handlers.onProblem(remote, reason, claimedIn(frame));
         stream.close({ kind: 'refused', reason });
       },
@@ -108,13 +110,15 @@ export class Acceptor {
     });
   }
 
-  #protocolMismatch(remote: string, wire: Wire): string {
+  #protocolMismatch(remote: string, wire: Wire, first: WireFrame): string {
     const { self, selfAddress } = this.#options.handshake();
     const own = this.#options.wire;
     const us = `node "${self.nodeId}" at ${selfAddress}`;
-    const them = `a node from ${remoteHost(remote)} connected`;
-    if (wire === own) return `${us} requires TLS, but ${them} without it`;
-    return `${us} speaks ${own.name} (CLUSTER_TRANSPORT=${own.setting}), but ${them} with ${wire.name} (CLUSTER_TRANSPORT=${wire.setting})`;
+    const them = `a node from ${remoteHost(remote)}`;
+    const otherVersion = first.kind === 'hello' ? findVersionMismatch(us, them, first.protocolVersion) : null;
+    if (otherVersion !== null) return otherVersion;
+    if (wire === own) return `${us} requires TLS, but ${them} connected without it: ${sameKeysRemedy}`;
+    return `${us} speaks ${own.name} (CLUSTER_TRANSPORT=${own.setting}), but ${them} connected with ${wire.name} (CLUSTER_TRANSPORT=${wire.setting})`;
   }
 
   /** Names a peer that has not identified itself: by its host, and by the ids that the list has for that host. */

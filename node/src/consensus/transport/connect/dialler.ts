@@ -125,8 +125,7 @@ export class Dialler {
       onFrame: (frame) => this.#continueHandshake(stream, handshake, frame, cancelDeadline),
       onEnd: (reason, cause) => {
         cancelDeadline();
-        const isUnanswered = tls?.hasVerifiedPeer === true && !stream.hasReceived;
-        this.#endedEarly(reason, cause, isUnanswered);
+        this.#endedEarly(reason, cause, stream.hasReceived ? null : tls);
       },
     };
     stream.send(handshake.hello);
@@ -144,14 +143,14 @@ export class Dialler {
     return () => cancel();
   }
 
-  /** `isUnanswered` means that this node has accepted the peer's certificate, and the peer has sent nothing. */
-  #endedEarly(reason: string, cause: EndCause, isUnanswered: boolean): void {
+  /** `tls` is null without TLS, and once the peer has answered through it. */
+  #endedEarly(reason: string, cause: EndCause, tls: TlsClient | null): void {
     const { id } = this.#options.peer;
     const peer = id === null ? this.address : `${this.address} (listed as node "${id}")`;
     const failure = `the TLS handshake with ${peer} failed: ${reason}`;
-    if (cause === 'tls') this.#refused(`${failure}${tlsRemedy(reason)}`);
+    if (cause === 'tls' && tls !== null) this.#refused(`${failure}${tlsRemedy(reason, tls.identity)}`);
     else if (cause === 'version') this.#refused(`${this.address} ${reason}`);
-    else if (cause === 'lost' && isUnanswered) {
+    else if (cause === 'lost' && tls?.mayBeRejected === true) {
       // In TLS 1.3, a client considers the connection open before the server has checked the client's certificate. A
       // reset may overtake the server's alert, so the dialler often learns no more than this.
       const remedy =

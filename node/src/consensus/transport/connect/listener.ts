@@ -6,6 +6,7 @@ import type { TlsSource } from '../options.ts';
 import { remoteAddress, remoteHost } from '../stream/remote-address.ts';
 import type { Wire } from '../stream/wire.ts';
 import { type CertificateNames, unknownCertificate } from '../tls/certificate-names.ts';
+import { sameKeysRemedy } from '../tls/failures.ts';
 import { busyHandshakeTimeoutMs } from './dial-queue.ts';
 import { TlsAcceptor, type TlsAcceptorHandlers } from './tls-acceptor.ts';
 
@@ -144,8 +145,7 @@ export class PeerListener {
     if (this.#tlsAcceptor === null) {
       this.#handlers.onProblem(
         remote,
-        `a node from ${this.#handlers.describeHost(remote)} connected with TLS, but this node has no certificate: set ` +
-          'CLUSTER_TLS_CERT_FILE, CLUSTER_TLS_KEY_FILE and CLUSTER_TLS_CA_FILE on all nodes or on none',
+        `a node from ${this.#handlers.describeHost(remote)} connected with TLS, but this node has no cluster secret and no certificate: ${sameKeysRemedy}`,
       );
       socket.end(tlsRefusal, () => socket.destroy());
       return;

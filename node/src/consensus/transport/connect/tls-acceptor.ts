@@ -87,8 +87,13 @@ export class TlsAcceptor {
     // appears as a reset, with the reason in `authorizationError`.
     const { authorizationError } = socket as { authorizationError?: Error | string | null };
     const code = String(authorizationError ?? error.code ?? error.message);
+    // A peer that merely leaves is no problem, just as without TLS.
+    if (code === 'ECONNRESET') return;
     const host = this.#handlers.describeHost(remote);
-    this.#handlers.onProblem(remote, `the TLS handshake with ${host} failed: ${code}${tlsRemedy(code)}`);
+    this.#handlers.onProblem(
+      remote,
+      `the TLS handshake with ${host} failed: ${code}${tlsRemedy(code, this.#identity)}`,
+    );
   }
 
   /**

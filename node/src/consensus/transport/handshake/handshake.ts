@@ -1,10 +1,9 @@
 import { isPlainText } from '../../../lib/text/names.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { type Admitted, type Hello, protocolVersion, type Welcome, type WireFrame } from '../codec/frames.ts';
+import { type Hello, protocolVersion, type Welcome, type WireFrame } from '../codec/frames.ts';
 import { type CertificateNames, findCertificateMismatch } from '../tls/certificate-names.ts';
 import type { PeerIdentity } from '../transport.ts';
 import {
-  cannotRead,
   findAddressDifference,
   findListMismatch,
   findMismatch,
@@ -12,13 +11,15 @@ import {
   type HandshakeFacts,
   isWellFormed,
 } from './identity-check.ts';
-import { isProofValid, makeProof, nonceBytes } from './proof.ts';
+import { runsOldRelease } from './versions.ts';
 
 /** The time limit for a handshake. Over the slowest path, a handshake takes a tenth of this. */
 export const handshakeTimeoutMs = 3_000;
 
 /** Our own messages contain at most six names, so a longer message does not come from tutti. */
 const maxReasonLength = 2_000;
+
+const invalidIdentity = 'sent an invalid identity';
 
 export interface ProvenPeer {
   readonly peer: PeerIdentity;
@@ -38,9 +39,6 @@ export interface HandshakeSettings {
   readonly self: PeerIdentity;
   /** host:port of this node in its own list. */
   readonly selfAddress: string;
-  readonly secret: string | null;
-  /** `nonceBytes` random bytes, new for each handshake. */
-  readonly nonce: Uint8Array;
 }
 
 /** Looks up other nodes in this node's own list. */
@@ -59,10 +57,7 @@ interface Handshake {
   receive(frame: WireFrame): HandshakeStep;
 }
 
-/**
- * The side that opens the stream and sends `hello` first. It also proves the secret first, so that an attacker who
- * connects gets no proof from the acceptor with which to guess a weak secret.
- */
+/** The side that opens the stream and sends `hello` first. */
 export class DiallerHandshake implements Handshake {
   readonly hello: Hello;
   readonly #settings: HandshakeSettings;
@@ -86,21 +81,27 @@ export class DiallerHandshake implements Handshake {
       identity: settings.self,
       address: settings.selfAddress,
       expectedId,
-      nonce: settings.nonce,
     };
   }
 
   receive(frame: WireFrame): HandshakeStep {
-    if (frame.kind === 'refused') return refusedByPeer(frame.reason, this.#peerAddress);
+    if (frame.kind === 'refused') return this.#refusedFor(frame.reason);
     if (frame.kind === 'welcome' && this.#welcome === null) return this.#answerWelcome(frame);
-    if (frame.kind === 'admitted' && this.#welcome !== null) return this.#checkAdmitted(this.#welcome, frame);
-    return outOfOrder(frame, this.#peerAddress);
+    if (frame.kind !== 'admitted' || this.#welcome === null) return outOfOrder(frame, this.#peerAddress);
+    const notice = frame.notice === null ? null : sanitize(frame.notice);
+    return { kind: 'proven', peer: this.#welcome.identity, frame: null, notice };
+  }
+
+  /** Old nodes miss a field in our hello, and call it invalid before they compare the versions. */
+  #refusedFor(reason: string): HandshakeStep {
+    if (!reason.endsWith(invalidIdentity) || !isValid(this.hello)) return refusedByPeer(reason, this.#peerAddress);
+    return { kind: 'refused', reason: `the node at ${this.#peerAddress} ${runsOldRelease}`, tell: false };
   }
 
   #answerWelcome(welcome: Welcome): HandshakeStep {
-    if (!isValid(welcome)) return malformed(this.#peerAddress);
+    if (!isWellFormed(welcome.identity)) return malformed(this.#peerAddress);
     this.#welcome = welcome;
-    const { self, selfAddress, secret } = this.#settings;
+    const { self, selfAddress } = this.#settings;
     const { nodeId } = welcome.identity;
     const node = `node "${nodeId}" at ${this.#peerAddress}`;
     const wrongCertificate = findCertificateMismatch(this.#certificateNames(), nodeId, node);
@@ -115,16 +116,7 @@ export class DiallerHandshake implements Handshake {
       expectedSelfId: null,
     });
     if (mismatch !== null) return { kind: 'refused', reason: mismatch, tell: true };
-    return { kind: 'send', frame: { kind: 'proof', mac: makeProof(secret, 'dialler', this.hello, welcome) } };
-  }
-
-  #checkAdmitted(welcome: Welcome, { mac, notice }: Admitted): HandshakeStep {
-    const { self, secret } = this.#settings;
-    if (!isProofValid(mac, secret, 'acceptor', this.hello, welcome)) {
-      const them = `node "${welcome.identity.nodeId}" at ${this.#peerAddress}`;
-      return { kind: 'refused', reason: secretMismatch(secret, mac, `node "${self.nodeId}"`, them), tell: true };
-    }
-    return { kind: 'proven', peer: welcome.identity, frame: null, notice: notice === null ? null : sanitize(notice) };
+    return { kind: 'send', frame: { kind: 'confirm' } };
   }
 }
 
@@ -134,7 +126,7 @@ export class AcceptorHandshake implements Handshake {
   readonly #remoteAddress: string;
   readonly #list: PeerDirectory;
   readonly #certificateNames: CertificateNames | null;
-  #greeting: { readonly hello: Hello; readonly welcome: Welcome } | null = null;
+  #hello: Hello | null = null;
 
   /** `certificateNames` is null for a connection without TLS. */
   constructor(
@@ -150,25 +142,16 @@ export class AcceptorHandshake implements Handshake {
   }
 
   receive(frame: WireFrame): HandshakeStep {
-    if (frame.kind === 'refused') return refusedByPeer(this.#ownReason() ?? frame.reason, this.#peerName());
-    if (frame.kind === 'hello' && this.#greeting === null) return this.#answerHello(frame);
-    if (frame.kind === 'proof' && this.#greeting !== null)
-      return this.#checkProof(this.#greeting.hello, this.#greeting.welcome, frame.mac);
+    if (frame.kind === 'refused') return refusedByPeer(frame.reason, this.#peerName());
+    if (frame.kind === 'hello' && this.#hello === null) return this.#answerHello(frame);
+    if (frame.kind === 'confirm' && this.#hello !== null) return this.#admit(this.#hello);
     return outOfOrder(frame, this.#peerName());
   }
 
-  /** Returns this node's words for the refusal of a dialler that is too old, which does not know the remedy. */
-  #ownReason(): string | null {
-    const hello = this.#greeting?.hello;
-    if (hello === undefined || !cannotRead(hello.identity, this.#settings.self)) return null;
-    return findMismatch(this.#factsAbout(hello));
-  }
-
   #answerHello(hello: Hello): HandshakeStep {
-    if (!isValid(hello) || !isPlainText(hello.address)) return malformed(this.#remoteAddress);
-    const { self, nonce } = this.#settings;
-    const welcome: Welcome = { kind: 'welcome', protocolVersion: protocolVersion, identity: self, nonce };
-    this.#greeting = { hello, welcome };
+    if (!isValid(hello)) return malformed(this.#remoteAddress);
+    const welcome: Welcome = { kind: 'welcome', protocolVersion: protocolVersion, identity: this.#settings.self };
+    this.#hello = hello;
     const { nodeId } = hello.identity;
     const wrongCertificate = findCertificateMismatch(this.#certificateNames, nodeId, this.#peerName());
     if (wrongCertificate !== null) return { kind: 'refused', reason: wrongCertificate, tell: true };
@@ -177,17 +160,8 @@ export class AcceptorHandshake implements Handshake {
     return { kind: 'refused', reason: findMismatch(this.#factsAbout(hello)) ?? 'protocol version', tell: true };
   }
 
-  // The proof is checked first, so that a peer without the secret learns nothing about this node's list and cluster
-  // from a refusal.
-  #checkProof(hello: Hello, welcome: Welcome, mac: Uint8Array): HandshakeStep {
-    const { self, secret } = this.#settings;
-    if (!isProofValid(mac, secret, 'dialler', hello, welcome)) {
-      return {
-        kind: 'refused',
-        reason: secretMismatch(secret, mac, `node "${self.nodeId}"`, this.#peerName()),
-        tell: true,
-      };
-    }
+  #admit(hello: Hello): HandshakeStep {
+    const { self } = this.#settings;
     const facts = this.#factsAbout(hello);
     const mismatch = findMismatch(facts) ?? findListMismatch(facts);
     if (mismatch !== null) return { kind: 'refused', reason: mismatch, tell: true };
@@ -196,8 +170,7 @@ export class AcceptorHandshake implements Handshake {
       findTimingConflict(self, hello.identity),
     ].filter((each) => each !== null);
     const notice = notices.length === 0 ? null : notices.join('; ');
-    const frame: WireFrame = { kind: 'admitted', mac: makeProof(secret, 'acceptor', hello, welcome), notice };
-    return { kind: 'proven', peer: hello.identity, frame, notice };
+    return { kind: 'proven', peer: hello.identity, frame: { kind: 'admitted', notice }, notice };
   }
 
   #factsAbout(hello: Hello): HandshakeFacts {
@@ -223,14 +196,14 @@ export class AcceptorHandshake implements Handshake {
   }
 
   #peerName(): string {
-    if (this.#greeting === null) return this.#remoteAddress;
-    const { identity, address } = this.#greeting.hello;
+    if (this.#hello === null) return this.#remoteAddress;
+    const { identity, address } = this.#hello;
     return `node "${identity.nodeId}" at ${address} (connected from ${this.#remoteAddress})`;
   }
 }
 
-function isValid({ identity, nonce }: Hello | Welcome): boolean {
-  return isWellFormed(identity) && nonce.length === nonceBytes;
+function isValid({ identity, address }: Hello): boolean {
+  return isWellFormed(identity) && isPlainText(address);
 }
 
 function refusedByPeer(reason: string, peer: string): HandshakeStep {
@@ -243,16 +216,9 @@ function sanitize(message: string): string {
 }
 
 function malformed(address: string): HandshakeStep {
-  return { kind: 'refused', reason: `${address} sent an invalid identity`, tell: true };
+  return { kind: 'refused', reason: `${address} ${invalidIdentity}`, tell: true };
 }
 
 function outOfOrder(frame: WireFrame, peer: string): HandshakeStep {
   return { kind: 'refused', reason: `${peer} sent a ${frame.kind} frame out of order in the handshake`, tell: true };
-}
-
-/** Returns a message that says how the secrets differ, without revealing them. */
-function secretMismatch(secret: string | null, mac: Uint8Array, us: string, them: string): string {
-  if (secret === null) return `${them} has a cluster secret, but ${us} has none`;
-  if (mac.length === 0) return `${us} requires the cluster secret, but ${them} has none`;
-  return `the cluster secrets of ${us} and ${them} differ`;
 }

@@ -3,8 +3,9 @@ import { isPlainText } from '../../../lib/text/names.ts';
 import { minHeartbeatsPerElection } from '../../raft/timings.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { areDifferentAddresses } from '../addresses.ts';
-import { type Hello, protocolVersion } from '../codec/frames.ts';
+import type { Hello } from '../codec/frames.ts';
 import type { PeerIdentity } from '../transport.ts';
+import { findVersionMismatch, upgradeRemedy } from './versions.ts';
 
 /** What one side of a handshake knows: both identities, and what each node's list says about the other. */
 export interface HandshakeFacts {
@@ -21,7 +22,6 @@ export interface HandshakeFacts {
   readonly expectedSelfId: NodeId | null;
 }
 
-const upgradeRemedy = 'stop all nodes of the old version, and then start them with the new one';
 const listRemedy = 'give both the same list, and each node the id that it has there';
 
 /**
@@ -33,9 +33,8 @@ export function findMismatch(facts: HandshakeFacts): string | null {
   const { self, peer, peerAddress, selfAddress } = facts;
   const us = `node "${self.nodeId}" at ${selfAddress}`;
   const them = `node "${peer.nodeId}" at ${peerAddress}`;
-  if (facts.peerProtocolVersion !== protocolVersion) {
-    return `${us} speaks protocol version ${protocolVersion}, but ${them} speaks version ${facts.peerProtocolVersion}: run the same version of tutti on both`;
-  }
+  const otherVersion = findVersionMismatch(us, them, facts.peerProtocolVersion);
+  if (otherVersion !== null) return otherVersion;
   if (peer.session === self.session)
     return `${peerAddress} and ${selfAddress} are the same process ("${self.nodeId}"): list each node once`;
   if (peer.nodeId === self.nodeId) {
@@ -61,7 +60,7 @@ export function findMismatch(facts: HandshakeFacts): string | null {
 }
 
 /** Returns whether the log of `other` may hold entries that `reader` cannot read. */
-export function cannotRead(reader: PeerIdentity, other: PeerIdentity): boolean {
+function cannotRead(reader: PeerIdentity, other: PeerIdentity): boolean {
   return (other.neededFormat ?? 0) > (reader.readableFormat ?? 0);
 }
 
@@ -122,9 +121,8 @@ export function isWellFormed(identity: PeerIdentity): boolean {
 }
 
 /**
- * Returns a hash that differs between lists of equal length with different ids, whatever their order. The handshake
- * sends it before either side has proven itself, so it must not reveal the ids. Returns null if the list does not name
- * all members.
+ * Returns a hash that differs between lists of equal length with different ids, whatever their order. Returns null if
+ * the list does not name all members.
  */
 export function hashListedIds(ids: readonly NodeId[], size: number): string | null {
   if (ids.length !== size) return null;

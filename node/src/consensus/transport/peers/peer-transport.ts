@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { invariant } from '../../../lib/invariant.ts';
 import { canonicalHost, formatAddress, parseAddress } from '../../../lib/net/address.ts';
 import type { NodeId } from '../../raft/types.ts';
@@ -8,14 +7,14 @@ import { DialQueue, fewPeers, maxDials } from '../connect/dial-queue.ts';
 import { Dialler } from '../connect/dialler.ts';
 import { onPortClosed } from '../connect/dial.ts';
 import type { HandshakeSettings } from '../handshake/handshake.ts';
-import { nonceBytes } from '../handshake/proof.ts';
-import type { PeerTransportOptions } from '../options.ts';
+import type { PeerTransportOptions, TlsSource } from '../options.ts';
 import type { InboundLink } from '../stream/inbound-link.ts';
 import type { OutboundLink } from '../stream/outbound-link.ts';
 import { remoteHost } from '../stream/remote-address.ts';
 import { StreamPairs } from '../stream/stream-pairs.ts';
 import type { Wire } from '../stream/wire.ts';
 import { lastGoodKeys } from '../tls/last-good-keys.ts';
+import { keysFor } from '../tls/secret-keys.ts';
 import type {
   ClockOffset,
   LogTransfer,
@@ -40,6 +39,7 @@ import { QuietLinks } from './quiet-links.ts';
 export class PeerTransport implements Transport {
   readonly #wire: Wire;
   readonly #options: PeerTransportOptions;
+  readonly #tls: TlsSource | null;
   readonly #selfAddress: string;
   readonly #entries: PeerEntries<OutboundLink>;
   readonly #diallers: DiallerSet;
@@ -64,8 +64,8 @@ export class PeerTransport implements Transport {
   constructor(wire: Wire, wires: readonly Wire[], options: PeerTransportOptions) {
     this.#wire = wire;
     const { listed, selfIndex, security, passiveLearners = false, self } = options;
-    const tls = security.tls === null ? null : lastGoodKeys(security.tls, options.log);
-    this.#options = { ...options, security: { ...security, tls } };
+    this.#tls = security.tls === null ? keysFor(self().nodeId, security) : lastGoodKeys(security.tls, options.log);
+    this.#options = options;
     const own = typeof selfIndex === 'number' ? listed[selfIndex] : selfIndex;
     invariant(own !== undefined, 'selfIndex is an index of the list');
     this.#selfAddress = formatAddress(own.host, own.port);
@@ -164,7 +164,7 @@ export class PeerTransport implements Transport {
   }
 
   #createAcceptor(wires: readonly Wire[]): Acceptor {
-    const { clock, security, self } = this.#options;
+    const { clock, self } = this.#options;
     const admission = new Admission(this.#entries, this.#pairs, this.#problems, {
       self,
       onStranger: (peer, address) => this.#handlers?.onStranger(peer, address),
@@ -173,7 +173,7 @@ export class PeerTransport implements Transport {
       {
         wire: this.#wire,
         wires,
-        tls: security.tls,
+        tls: this.#tls,
         clock,
         handshake: () => this.#handshake(),
         services: this.#options.services ?? null,
@@ -211,12 +211,12 @@ export class PeerTransport implements Transport {
   }
 
   #diallerOf(entry: PeerEntry<OutboundLink>): Dialler {
-    const { clock, random, security } = this.#options;
+    const { clock, random } = this.#options;
     return new Dialler(
       {
         wire: this.#wire,
         peer: entry.listed,
-        tls: security.tls,
+        tls: this.#tls,
         clock,
         random: random ?? Math.random,
         queue: this.#dialQueue,
@@ -266,13 +266,7 @@ export class PeerTransport implements Transport {
   }
 
   #handshake(): HandshakeSettings {
-    const { self, security } = this.#options;
-    return {
-      self: self(),
-      selfAddress: this.#selfAddress,
-      secret: security.secret,
-      nonce: randomBytes(nonceBytes),
-    };
+    return { self: this.#options.self(), selfAddress: this.#selfAddress };
   }
 
   #outboundOpened(entry: PeerEntry<OutboundLink>, link: OutboundLink): void {

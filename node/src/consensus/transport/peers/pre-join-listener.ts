@@ -1,12 +1,11 @@
-import { randomBytes } from 'node:crypto';
 import { Acceptor } from '../connect/acceptor.ts';
 import { identify } from '../connect/identify.ts';
 import { wires } from '../create-transport.ts';
 import type { HandshakeSettings } from '../handshake/handshake.ts';
-import { nonceBytes } from '../handshake/proof.ts';
-import type { PeerTransportOptions } from '../options.ts';
+import type { PeerTransportOptions, TlsSource } from '../options.ts';
 import { remoteHost } from '../stream/remote-address.ts';
 import type { Wire } from '../stream/wire.ts';
+import { keysFor } from '../tls/secret-keys.ts';
 import type { PeerIdentity } from '../transport.ts';
 import { ProblemReporter } from './peer-problems.ts';
 
@@ -21,10 +20,7 @@ export interface PreJoinListenerOptions extends Pick<
   readonly clusterId?: string | null;
   /** host:port at which other nodes reach this one. */
   readonly address: string;
-  /**
-   * Called when a member of a founded cluster dials this node and proves that it knows the secret. That cluster has
-   * then admitted this node.
-   */
+  /** Called when a member of a founded cluster dials this node. That cluster has then admitted this node. */
   readonly onMember?: (peer: PeerIdentity) => void;
 }
 
@@ -37,12 +33,15 @@ export class PreJoinListener {
   readonly #options: PreJoinListenerOptions;
   readonly #wire: Wire;
   readonly #acceptor: Acceptor;
+  readonly #tls: TlsSource | null;
+  readonly #problems: ProblemReporter;
 
   constructor(options: PreJoinListenerOptions) {
     this.#options = options;
     const { protocol, clock, log, security, onMember, clusterId = null } = options;
     this.#wire = wires.find(({ setting }) => setting === protocol)!;
-    const problems = new ProblemReporter(
+    this.#tls = keysFor(options.self().nodeId, security);
+    this.#problems = new ProblemReporter(
       { onNew: ({ address, reason }) => log.warn({ peer: address }, reason), onRepeated: () => undefined },
       clock,
     );
@@ -51,7 +50,7 @@ export class PreJoinListener {
         wire: this.#wire,
         wires,
         clock,
-        tls: security.tls,
+        tls: this.#tls,
         handshake: () => ({ ...this.#handshake(), self: { ...options.self(), clusterId } }),
         services: this.#options.services ?? null,
         expectedPeers: () => Math.max(options.self().listedSize, options.expectedPeers?.() ?? 0),
@@ -70,7 +69,7 @@ export class PreJoinListener {
         onTick: () => undefined,
         onProblem: (remote, reason) => {
           const host = remoteHost(remote);
-          problems.report(host, reason, host);
+          this.#problems.report(host, reason, host);
         },
       },
     );
@@ -88,12 +87,16 @@ export class PreJoinListener {
 
   /** Returns the identity of the node at an address; see `identify`. This works whether the listener is open or not. */
   readonly identify = (address: string): Promise<PeerIdentity | null> => {
-    const { security, clock } = this.#options;
-    return identify({ wire: this.#wire, tls: security.tls, clock, handshake: () => this.#handshake() }, address);
+    const onProblem = (reason: string): void => this.#problems.report(address, reason);
+    const { clock } = this.#options;
+    return identify(
+      { wire: this.#wire, tls: this.#tls, clock, handshake: () => this.#handshake(), onProblem },
+      address,
+    );
   };
 
   #handshake(): HandshakeSettings {
-    const { self, address, security } = this.#options;
-    return { self: self(), selfAddress: address, secret: security.secret, nonce: randomBytes(nonceBytes) };
+    const { self, address } = this.#options;
+    return { self: self(), selfAddress: address };
   }
 }

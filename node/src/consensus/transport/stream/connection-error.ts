@@ -15,6 +15,8 @@ export function classifyError(error: Error): { readonly reason: string; readonly
 function causeOf(errors: readonly Error[], reason: string): EndCause {
   // The message contains the host name, which may look like a TLS error, such as "tls-1".
   if (errors.some((error) => 'syscall' in error && error.syscall === 'getaddrinfo')) return 'lost';
+  // A peer that stops during the TLS handshake has not refused anything, although the message mentions TLS.
+  if (errors.some((error) => 'code' in error && error.code === 'ECONNRESET')) return 'lost';
   if (isTlsFailure(reason)) return 'tls';
   // The peer is absent only if all of its addresses refuse the connection.
   return errors.every((error) => 'code' in error && error.code === 'ECONNREFUSED') ? 'absent' : 'lost';

@@ -101,7 +101,7 @@ export class InboundLink implements PeerLink {
         return;
       case 'hello':
       case 'welcome':
-      case 'proof':
+      case 'confirm':
       case 'admitted':
       case 'part':
       case 'partAck':

@@ -1,3 +1,11 @@
+import { runsOldRelease } from '../handshake/versions.ts';
+import type { TlsIdentity } from '../options.ts';
+
+export const sameKeysRemedy = 'give all nodes the same CLUSTER_SECRET, or give all of them CLUSTER_TLS_CERT_FILE';
+
+const unknownAuthority =
+  /SELF_SIGNED|self-signed|UNABLE_TO|unable to (get|verify)|SIGNATURE_FAILURE|signature failure|INVALID_CA/i;
+
 /**
  * Remedies for rejected certificates, by the error from OpenSSL or Node.js. That error is a code if this node accepted
  * the connection, and a sentence if it dialled.
@@ -21,13 +29,16 @@ const remedies: readonly (readonly [RegExp, string])[] = [
     'its certificate is for another address: issue one with the listed address in subjectAltName (IP:... or DNS:...)',
   ],
   [
-    /SELF_SIGNED|self-signed|UNABLE_TO|unable to (get|verify)|SIGNATURE_FAILURE|signature failure|INVALID_CA/i,
+    unknownAuthority,
     'its certificate is from an authority that our CLUSTER_TLS_CA_FILE does not contain: let one authority sign all certificates, or put both authorities into that file on every node',
   ],
+  [/alert handshake failure/i, `it has no cluster secret and no certificate, or it ${runsOldRelease}`],
 ];
 
 /** Returns the remedy for a failed TLS handshake with a peer, to append to the message; empty if none is known. */
-export function tlsRemedy(reason: string): string {
+export function tlsRemedy(reason: string, own: TlsIdentity): string {
+  if (own.isFromSecret === true && unknownAuthority.test(reason))
+    return `; the cluster secrets differ, unless it has its own certificate: ${sameKeysRemedy}`;
   const [, remedy] = remedies.find(([pattern]) => pattern.test(reason)) ?? [];
   return remedy === undefined ? '' : `; ${remedy}`;
 }

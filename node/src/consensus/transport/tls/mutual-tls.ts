@@ -28,9 +28,9 @@ export class TlsClient {
     this.#host = host;
   }
 
-  /** Whether this side has accepted the peer's certificate. The peer may still reject ours. */
-  get hasVerifiedPeer(): boolean {
-    return this.#peerNames !== null;
+  /** Whether this side has accepted the peer's certificate, and the peer may reject ours. One with our secret does not. */
+  get mayBeRejected(): boolean {
+    return this.#peerNames !== null && this.identity.isFromSecret !== true;
   }
 
   get peerNames(): CertificateNames {
@@ -48,11 +48,17 @@ export class TlsClient {
   };
 }
 
+/** Parsing the keys takes longer than a handshake, and a node of a large cluster dials hundreds of peers. */
+const contexts = new WeakMap<TlsIdentity, tls.SecureContext>();
+
 /** Starts TLS on an open connection that this node has dialled. */
 export function secure(
   socket: Socket,
   { identity, checkServerIdentity }: TlsClient,
   alpnProtocol: string,
 ): tls.TLSSocket {
-  return tls.connect({ socket, ...mutualTls(identity), checkServerIdentity, ALPNProtocols: [alpnProtocol] });
+  const options = mutualTls(identity);
+  const secureContext = contexts.get(identity) ?? tls.createSecureContext(options);
+  contexts.set(identity, secureContext);
+  return tls.connect({ socket, ...options, secureContext, checkServerIdentity, ALPNProtocols: [alpnProtocol] });
 }

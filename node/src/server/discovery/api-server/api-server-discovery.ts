@@ -9,6 +9,7 @@ import {
   survey,
 } from '../../../consensus/joining.ts';
 import type { Consensus } from '../../../consensus/index.ts';
+import { keysFor } from '../../../consensus/network.ts';
 import { ApiServerClient } from '../../../integrations/api-server/client.ts';
 import { systemClock, sleep } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
@@ -155,7 +156,7 @@ export class ApiServerDiscovery implements DiscoveryMethod {
    */
   async #askToJoin(ended: AbortSignal): Promise<void> {
     const { security, hooks, token } = this.#node;
-    const options = { tls: security.tls, token };
+    const options = { tls: keysFor(this.#self.nodeId, security), token };
     const hasEnded = (): boolean => ended.aborted;
     while (!hasEnded()) {
       const others = otherAddresses(this.#self.address, this.#hosts.current() ?? []);

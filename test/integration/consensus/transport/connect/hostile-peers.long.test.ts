@@ -9,7 +9,6 @@ import { createGrpcTransport } from '../../../../../node/src/consensus/transport
 import { connectPath } from '../../../../../node/src/consensus/transport/grpc/peer-service.ts';
 import { grpcWire } from '../../../../../node/src/consensus/transport/grpc/wire.ts';
 import { handshakeTimeoutMs } from '../../../../../node/src/consensus/transport/handshake/handshake.ts';
-import { nonceBytes } from '../../../../../node/src/consensus/transport/handshake/proof.ts';
 import type { PeerIdentity, Transport } from '../../../../../node/src/consensus/transport/transport.ts';
 import { preambleBytes } from '../../../../../node/src/consensus/transport/tcp/framing.ts';
 import { type Clock, systemClock } from '../../../../../node/src/lib/clock.ts';
@@ -246,13 +245,11 @@ describe('grpc transport: streams of the gRPC library', () => {
 });
 
 function helloOf(identity: PeerIdentity, port: number): WireFrame {
-  const nonce = new Uint8Array(nonceBytes);
   return {
     kind: 'hello',
     protocolVersion: protocolVersion,
     identity,
     address: `127.0.0.1:${port}`,
     expectedId: null,
-    nonce,
   };
 }

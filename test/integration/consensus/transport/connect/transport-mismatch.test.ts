@@ -25,15 +25,12 @@ interface Side {
   readonly seen: Recorder;
 }
 
-async function start(
-  index: number,
-  id: string,
-  create: CreateTransport,
-  isSecure: boolean,
-  secret: string | null = null,
-): Promise<Side> {
+async function start(index: number, id: string, create: CreateTransport, isSecure: boolean): Promise<Side> {
   const tls = isSecure ? (): TlsIdentity => identities.get(id)! : null;
-  const side = { transport: cluster.make(index, id, { create, security: { secret, tls } }), seen: new Recorder() };
+  const side = {
+    transport: cluster.make(index, id, { create, security: { secret: null, tls } }),
+    seen: new Recorder(),
+  };
   await side.transport.start(side.seen);
   return side;
 }
@@ -61,14 +58,14 @@ describe.each([
 
   it('does not disturb the others, and is admitted once it is corrected', async () => {
     cluster = new LoopbackCluster(createTcpTransport, ['a', 'b', 't']);
-    const a = await start(0, 'a', createTcpTransport, tls, 'a secret');
-    const wrong = await start(2, 't', createGrpcTransport, tls, 'a secret');
-    const b = await start(1, 'b', createTcpTransport, tls, 'a secret');
+    const a = await start(0, 'a', createTcpTransport, tls);
+    const wrong = await start(2, 't', createGrpcTransport, tls);
+    const b = await start(1, 'b', createTcpTransport, tls);
     await Promise.all([a, b].map(({ seen }) => seen.until(() => seen.up.length === 1)));
     await reported(wrong.seen, /"a" .* speaks plain TCP/);
     expect(a.transport.send('b', numbered(1))).toBe(true);
     await wrong.transport.close();
-    const right = await start(2, 't', createTcpTransport, tls, 'a secret');
+    const right = await start(2, 't', createTcpTransport, tls);
     await right.seen.until(() => right.seen.up.length === 2);
     await a.seen.until(() => a.seen.up.length === 2);
     expect([...a.seen.down, ...b.seen.down, ...wrong.seen.up]).toEqual([]);

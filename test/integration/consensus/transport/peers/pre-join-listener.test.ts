@@ -43,10 +43,10 @@ describe.each(networkTransports)('%s: pre-join listener', (name, create) => {
     expect(await b.identify(`127.0.0.1:${portA}`)).toBeNull();
   });
 
-  it('identifies a node with a running transport, which reports nothing, whatever its secret is', async () => {
+  it('identifies a node with a running transport, which reports nothing', async () => {
     const cluster = new LoopbackCluster(create, ['a', 'b']);
     opened.push(cluster);
-    const a = cluster.make(0, 'a', { identity: { clusterId: 'x' }, security: { secret: 's'.repeat(16), tls: null } });
+    const a = cluster.make(0, 'a', { identity: { clusterId: 'x' } });
     const seen = new Recorder();
     await a.start(seen);
     const asking = createListener('c', takePort());

@@ -45,13 +45,6 @@ const reported = async ({ transport, seen }: Side, ...words: string[]): Promise<
 
 // These tests run concurrently because they mostly wait for another attempt.
 describe.concurrent.each(networkTransports)('%s transport: a refused peer is reported on both sides', (_, create) => {
-  it('with a wrong secret', async (context) => {
-    const { start } = createCluster(context, create, ['a', 'b']);
-    const a = await start(0, 'a', { security: { secret: 'one', tls: null } });
-    const b = await start(1, 'b', { security: { secret: 'two', tls: null } });
-    await Promise.all([reported(a, 'secrets', '"b"'), reported(b, 'secrets', '"a"')]);
-  });
-
   it('from another cluster (M13)', async (context) => {
     const { start } = createCluster(context, create, ['a', 'b']);
     const a = await start(0, 'a', { identity: { clusterId: 'cluster-one' } });

@@ -1,7 +1,6 @@
 import { expect } from 'vitest';
 import { encodeFrame } from '../../../../../node/src/consensus/transport/codec/codec.ts';
 import { DiallerHandshake } from '../../../../../node/src/consensus/transport/handshake/handshake.ts';
-import { nonceBytes } from '../../../../../node/src/consensus/transport/handshake/proof.ts';
 import type { CreateTransport } from './loopback.ts';
 import { identityOf, LoopbackCluster } from './loopback.ts';
 import { Recorder } from './recorder.ts';
@@ -28,7 +27,7 @@ export class RawPeer {
 
   handshake(): DiallerHandshake {
     const selfAddress = `127.0.0.1:${this.cluster.listed[1]!.port}`;
-    const settings = { self: identityOf('b'), selfAddress, secret: null, nonce: new Uint8Array(nonceBytes) };
+    const settings = { self: identityOf('b'), selfAddress };
     return new DiallerHandshake(settings, `127.0.0.1:${this.port}`, 'a');
   }
 

@@ -110,5 +110,5 @@ it('explicit curve parameters are refused with the remedy, by a peer and by tutt
   await once(server, 'listening');
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1', mutualTls(identity));
   const [error] = (await once(client, 'error')) as [Error];
-  expect(tlsRemedy(error.message)).toContain('ec_param_enc:named_curve');
+  expect(tlsRemedy(error.message, { cert: '', key: '', ca: '' })).toContain('ec_param_enc:named_curve');
 });

@@ -16,7 +16,7 @@ for (const [name, create] of networkTransports)
     const mutual = new LoopbackCluster(create, ['a', 'b']);
     return Promise.resolve({
       make: (id, identity = {}) => {
-        const security = { secret: 'and a secret', tls: () => (id === 'a' ? ours : ofB) };
+        const security = { secret: `the unused secret of ${id}`, tls: () => (id === 'a' ? ours : ofB) };
         return mutual.make(id === 'a' ? 0 : 1, id, { identity, security });
       },
       cut: (transport) => transport.close(),
@@ -53,7 +53,7 @@ describe.each(networkTransports)(
         reported(secured.seen, /"a" .*requires TLS/),
         reported(secured.seen, /TLS handshake with 127\.0\.0\.1:\d+ .*failed/),
         reported(plain.seen, /"a" .*requires TLS/),
-        reported(plain.seen, /connected with TLS, but this node has no certificate/),
+        reported(plain.seen, /connected with TLS, but this node has no cluster secret and no certificate/),
       ]);
       expect([...secured.seen.up, ...plain.seen.up]).toEqual([]);
       expect(plain.transport.peers()[0]?.state).toBe('refused');

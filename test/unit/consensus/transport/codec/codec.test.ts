@@ -44,10 +44,10 @@ const envelope = { from: fc.constant('a'), to: fc.constant('b'), term: count };
 
 /** One arbitrary for each kind of frame. If one is missing, this does not compile. */
 const kinds = {
-  hello: fc.record({ protocolVersion: fc.nat(), identity, address: text, expectedId: fc.option(text), nonce: bytes }),
-  welcome: fc.record({ protocolVersion: fc.nat(), identity, nonce: bytes }),
-  proof: fc.record({ mac: bytes }),
-  admitted: fc.record({ mac: bytes, notice: fc.option(text) }),
+  hello: fc.record({ protocolVersion: fc.nat(), identity, address: text, expectedId: fc.option(text) }),
+  welcome: fc.record({ protocolVersion: fc.nat(), identity }),
+  confirm: fc.record({}),
+  admitted: fc.record({ notice: fc.option(text) }),
   refused: fc.record({ reason: text }),
   ping: fc.record({
     sequence: count,

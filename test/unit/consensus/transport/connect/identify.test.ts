@@ -22,9 +22,13 @@ it('identify has time left for the second address of a host name', async () => {
   const handshake = (): ReturnType<IdentifyOptions['handshake']> => ({
     self: { ...self, electionPriority: 0, isLearner: false },
     selfAddress: 'a:1',
-    nonce: new Uint8Array(16),
   });
-  expect(await identify({ wire: tcpWire, tls: null, clock: new ManualClock(), handshake }, '127.0.0.1:1')).toBeNull();
+  expect(
+    await identify(
+      { wire: tcpWire, tls: null, clock: new ManualClock(), handshake, onProblem: vi.fn() },
+      '127.0.0.1:1',
+    ),
+  ).toBeNull();
   const [{ autoSelectFamilyAttemptTimeout: firstMs }] = connect.mock.calls[0] as unknown as [net.TcpNetConnectOpts];
   connect.mockRestore();
   expect(firstMs).toBeLessThanOrEqual(identifyTimeoutMs / 2);

@@ -29,11 +29,9 @@ interface Sides {
   readonly acceptorListsAt?: readonly string[];
 }
 
-const settings = (nodeId: string, fill: number, changes: Partial<HandshakeSettings> = {}): HandshakeSettings => ({
+const settings = (nodeId: string, changes: Partial<HandshakeSettings> = {}): HandshakeSettings => ({
   self: identity(nodeId),
   selfAddress: `host-${nodeId}:7000`,
-  secret: null,
-  nonce: new Uint8Array(32).fill(fill),
   ...changes,
 });
 
@@ -42,8 +40,8 @@ function shakeHands(
   { dialler, acceptor, diallerListsAs = 'b', acceptorListsAs = 'a', acceptorListsAt = ['host-a:7000'] }: Sides,
   tamper = (frame: WireFrame): WireFrame => frame,
 ): { readonly dialler: HandshakeStep; readonly acceptor: HandshakeStep } {
-  const left = new DiallerHandshake(settings('a', 1, dialler), 'host-b:7000', diallerListsAs);
-  const right = new AcceptorHandshake(settings('b', 2, acceptor), '10.0.0.1', {
+  const left = new DiallerHandshake(settings('a', dialler), 'host-b:7000', diallerListsAs);
+  const right = new AcceptorHandshake(settings('b', acceptor), '10.0.0.1', {
     idAt: () => acceptorListsAs,
     addressesOf: () => acceptorListsAt,
     idsOnHost: () => [],
@@ -68,8 +66,8 @@ function sent(step: HandshakeStep): WireFrame | null {
 }
 
 describe('handshake', () => {
-  it.each([null, 'a shared secret'])('admits both sides when everything agrees (secret: %s)', (secret) => {
-    const end = shakeHands({ dialler: { secret }, acceptor: { secret } });
+  it('admits both sides when everything agrees', () => {
+    const end = shakeHands({});
     expect(end.dialler).toMatchObject({ kind: 'proven', peer: { nodeId: 'b' } });
     expect(end.acceptor).toMatchObject({ kind: 'proven', peer: { nodeId: 'a' } });
   });
@@ -141,14 +139,6 @@ describe('handshake', () => {
     expect(shakeHands(sides).acceptor).toMatchObject({ kind: 'proven', notice: null });
   });
 
-  it('admits a node that sends no timings, even with a shared secret', () => {
-    const both = { dialler: { secret: 's', ...timed('a', 250, 2_500) }, acceptor: { secret: 's' } };
-    const withoutTimings = (frame: WireFrame): WireFrame =>
-      frame.kind === 'hello' ? { ...frame, identity: { ...frame.identity, timings: null } } : frame;
-    const end = shakeHands(both, withoutTimings);
-    expect([end.dialler.kind, end.acceptor.kind]).toEqual(['proven', 'proven']);
-  });
-
   const founded = (nodeId: string, clusterId: string): { self: PeerIdentity } => ({
     self: identity(nodeId, { clusterId }),
   });
@@ -184,13 +174,6 @@ describe('handshake', () => {
       { acceptor: { self: identity('a') }, diallerListsAs: null },
       ['same process', 'host-b:7000'],
     ],
-    [
-      'different secrets',
-      { dialler: { secret: 'one' }, acceptor: { secret: 'two' } },
-      ['secrets', 'differ', '"a"', '"b"'],
-    ],
-    ['a secret on the acceptor alone', { acceptor: { secret: 'two' } }, ['"b" ', '"a" ', ' has none']],
-    ['a secret on the dialler alone', { dialler: { secret: 'one' } }, ['"a"', '"b" has none']],
   ];
   it.each(refusals)('refuses %s, and reports the values of both sides on both sides', (_, sides, words) => {
     const end = shakeHands(sides);
@@ -215,28 +198,18 @@ describe('handshake', () => {
     expect([end.dialler.kind, end.acceptor.kind]).toEqual(['proven', 'proven']);
   });
 
-  it('never reveals the secret', () => {
-    const end = shakeHands({ dialler: { secret: 'correct horse' }, acceptor: { secret: 'battery staple' } });
-    expect(JSON.stringify(end)).not.toMatch(/horse|staple/);
-  });
-
   it('refuses another protocol version at the first frame', () => {
     const end = shakeHands({}, (frame) => (frame.kind === 'hello' ? { ...frame, protocolVersion: 9 } : frame));
     expect(end.acceptor).toMatchObject({ kind: 'refused', reason: expect.stringContaining('version 9') as string });
     expect(end.dialler).toMatchObject({ reason: expect.stringContaining(`version ${protocolVersion}`) as string });
   });
 
-  it('refuses a valid proof from another handshake', () => {
-    let recorded: WireFrame | null = null;
-    const both = { dialler: { secret: 's' }, acceptor: { secret: 's' } };
-    shakeHands(both, (frame) => {
-      if (frame.kind === 'proof') recorded = frame;
-      return frame;
-    });
-    const replayed = shakeHands({ ...both, acceptor: { secret: 's', nonce: new Uint8Array(32).fill(9) } }, (frame) =>
-      frame.kind === 'proof' ? (recorded ?? frame) : frame,
-    );
-    expect(replayed.acceptor.kind).toBe('refused');
+  it('names a node of 0.9.0, whichever side dials', () => {
+    const old = { reason: expect.stringMatching(/runs tutti 0\.9\.0 or older: stop all nodes/) as string };
+    const end = shakeHands({}, (frame) => (frame.kind === 'hello' ? { ...frame, protocolVersion: 6 } : frame));
+    expect(end).toMatchObject({ acceptor: old, dialler: old });
+    const dialler = new DiallerHandshake(settings('a'), 'host-b:7000', 'b');
+    expect(dialler.receive({ kind: 'refused', reason: '10.0.0.1 sent an invalid identity' })).toMatchObject(old);
   });
 
   const newer = { self: identity('a', { readableFormat: 8, neededFormat: 8 }) };
@@ -250,17 +223,6 @@ describe('handshake', () => {
     expect(shakeHands(sides).dialler).toMatchObject({ kind: 'refused', reason });
   });
 
-  it('an acceptor names the remedy if an old dialler refuses it in other words', () => {
-    const acceptor = { self: identity('b', { readableFormat: 8, neededFormat: 8 }) };
-    const end = shakeHands({ acceptor }, (frame) =>
-      frame.kind === 'refused' ? { ...frame, reason: 'upgrade node "a"' } : frame,
-    );
-    expect(end.acceptor).toMatchObject({
-      kind: 'refused',
-      reason: expect.stringContaining('stop all nodes') as string,
-    });
-  });
-
   it('an acceptor whose data has a newer format refuses an old dialler that does not know about formats', () => {
     const acceptor = { self: identity('b', { readableFormat: 8, neededFormat: 8 }) };
     // The first release skips fields that it does not know.
@@ -272,42 +234,18 @@ describe('handshake', () => {
     expect(end.dialler).toMatchObject({ kind: 'refused', reason });
   });
 
-  it('admits a peer that names no format while the data needs none, even with a shared secret', () => {
-    const secret = 's';
-    const acceptor = { self: identity('b', { readableFormat: 8 }), secret };
-    const end = shakeHands({ dialler: { secret }, acceptor }, (frame) =>
-      frame.kind === 'welcome' ? { ...frame, identity: identity('b') } : frame,
-    );
+  it('admits a peer that names no format while the data needs none', () => {
+    const end = shakeHands({ dialler: { self: identity('a', { readableFormat: 8 }) } });
     expect([end.dialler.kind, end.acceptor.kind]).toEqual(['proven', 'proven']);
   });
 
-  it("refuses the dialler's own proof if it is sent back as the acceptor's", () => {
-    let mac = new Uint8Array();
-    const end = shakeHands({ dialler: { secret: 's' }, acceptor: { secret: 's' } }, (frame) => {
-      if (frame.kind === 'proof') mac = new Uint8Array(frame.mac);
-      return frame.kind === 'admitted' ? { ...frame, mac } : frame;
-    });
-    expect(end.dialler.kind).toBe('refused');
-  });
-
-  it.each([{ incarnation: 'forged' }, { listedHash: 'forged' }])(
-    'refuses an identity that was changed on the wire: %j',
-    (change) => {
-      const both = { dialler: { secret: 's' }, acceptor: { secret: 's' } };
-      const end = shakeHands(both, (frame) =>
-        frame.kind === 'hello' ? { ...frame, identity: { ...frame.identity, ...change } } : frame,
-      );
-      expect(end.acceptor).toMatchObject({ kind: 'refused', reason: expect.stringContaining('differ') as string });
-    },
-  );
-
   const laterFrames: readonly WireFrame[] = [
-    { kind: 'proof', mac: new Uint8Array(32) },
+    { kind: 'confirm' },
     { kind: 'ping', sequence: 1, sentMs: 0, skipsWhenBusy: false },
     { kind: 'raft', message: { kind: 'heartbeat', from: 'a', to: 'b', term: 1, commitIndex: 0, round: 0, leaseMs: 0 } },
   ];
   it.each(laterFrames)('refuses a $kind frame before the handshake', (frame) => {
-    const acceptor = new AcceptorHandshake(settings('b', 2), '10.0.0.1');
+    const acceptor = new AcceptorHandshake(settings('b'), '10.0.0.1');
     expect(acceptor.receive(frame)).toMatchObject({ kind: 'refused', tell: true });
   });
 
@@ -317,7 +255,7 @@ describe('handshake', () => {
       kind: 'refused',
       reason: expect.stringContaining('invalid identity') as string,
     });
-    expect(JSON.stringify(end)).not.toContain('\\u001b');
+    expect(JSON.stringify(end)).not.toMatch(/\\u001b|0\.9\.0/);
   });
 
   it('accepts a region whose letters have combining marks', () => {
@@ -326,7 +264,7 @@ describe('handshake', () => {
   });
 
   it('replaces a reason or notice with control characters', () => {
-    const dialler = new DiallerHandshake(settings('a', 1), 'host-b:7000', 'b');
+    const dialler = new DiallerHandshake(settings('a'), 'host-b:7000', 'b');
     const step = dialler.receive({ kind: 'refused', reason: 'no\u001b[2Jway' });
     expect(step).toMatchObject({
       kind: 'refused',
