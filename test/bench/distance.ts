@@ -49,10 +49,11 @@ for (const timings of process.argv.length > 2 ? process.argv.slice(2) : ['wan', 
   let killed = '';
   const kill = (node: string): Promise<void> => cluster.processes.kill((killed = node), 'SIGKILL');
   try {
-    await distant.start({ timings });
+    const flags = { timings, 'secret-file': process.env['CLUSTER_SECRET_FILE'] ?? '' };
+    await distant.start(flags);
     const healthy = await measure(distant, () => Promise.resolve());
     const leaderless = await measure(distant, kill);
-    cluster.startNode(killed, { timings });
+    cluster.startNode(killed, flags);
     // If the leader has no connection to that node yet, the run starts on two nodes, and a share is half of the load.
     for (const { id } of cluster.members)
       await cluster.until(`${id} to be connected to all`, async () => (await cluster.health(id)).cluster_formed);

@@ -7,8 +7,8 @@ import { clusterForTest, recorderForTest } from './support/for-test.ts';
 const secret = 'the secret of this cluster';
 const words = ['plan-of-the-shop', 'path-of-the-basket', 'password-of-the-customer'] as const;
 
-/** Runs a plan on three nodes that reach each other only through relays. */
-async function runBehindRelays(
+/** Starts a plan on three nodes that reach each other only through relays. */
+async function startBehindRelays(
   environment: Record<string, string>,
 ): Promise<{ readonly cluster: TestCluster; readonly relays: readonly Relay[]; readonly seen: readonly string[] }> {
   const [cluster, recorder, ports] = [await clusterForTest(3), await recorderForTest(), await freePorts(3)];
@@ -24,9 +24,9 @@ async function runBehindRelays(
     load: { model: 'rps', target: 30 },
     scenarios: [{ name: words[0], steps: [{ request }] }],
   };
-  await cluster.submit(JSON.stringify(plan), 'first');
-  await cluster.until('counted load', async () => (await cluster.report()).books.answered > 0);
-  await cluster.stopRun();
+  const { run_id } = await cluster.submit(JSON.stringify(plan), 'first');
+  for (const { id } of cluster.members)
+    await cluster.until(`${id} to have the plan`, () => cluster.log(id).some(({ run }) => run === run_id));
   const traffic = relays.map((relay) => relay.recorded()).join('');
   return { cluster, relays, seen: [...words, secret].filter((word) => traffic.includes(word)) };
 }
@@ -34,7 +34,7 @@ async function runBehindRelays(
 it.each(['grpc', 'tcp'])(
   'with only a secret, the traffic of %s holds no word of the plan, and a changed byte ends its connection',
   async (transport) => {
-    const { cluster, relays, seen } = await runBehindRelays({ CLUSTER_SECRET: secret, CLUSTER_TRANSPORT: transport });
+    const { cluster, relays, seen } = await startBehindRelays({ CLUSTER_SECRET: secret, CLUSTER_TRANSPORT: transport });
     expect(seen).toEqual([]);
     await Promise.all(relays.map((relay) => relay.changeByte(1)));
     await cluster.wellFormed();
@@ -42,5 +42,5 @@ it.each(['grpc', 'tcp'])(
 );
 
 it('without a secret, the same recording holds every word', async () => {
-  expect((await runBehindRelays({})).seen).toEqual(words);
+  expect((await startBehindRelays({})).seen).toEqual(words);
 });

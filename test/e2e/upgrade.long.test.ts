@@ -224,7 +224,6 @@ it.for([1, ...soakOnly(3)])(
     for (const id of added) await logsRemedy(cluster, id);
     await delay(quietMs);
     for (const id of added) expect(await cluster.health(id)).toMatchObject({ cluster_formed: false, leader_id: null });
-    // The old leader lists them as learners, but they get neither a connection nor a vote.
     const { members } = await cluster.health('a');
     const takingPart = members.filter(({ connected, role }) => connected || role === 'voter');
     expect(takingPart.map(({ id }) => id)).toEqual(old);
