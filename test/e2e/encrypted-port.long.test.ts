@@ -24,9 +24,11 @@ async function startBehindRelays(
     load: { model: 'rps', target: 30 },
     scenarios: [{ name: words[0], steps: [{ request }] }],
   };
-  const { run_id } = await cluster.submit(JSON.stringify(plan), 'first');
-  for (const { id } of cluster.members)
-    await cluster.until(`${id} to have the plan`, () => cluster.log(id).some(({ run }) => run === run_id));
+  await cluster.submit(JSON.stringify(plan), 'first');
+  const applied = (): Promise<number[]> =>
+    Promise.all(cluster.members.map(async ({ id }) => (await cluster.health(id)).applied_index));
+  const withPlan = Math.max(...(await applied()));
+  await cluster.until('all nodes to have the plan', async () => Math.min(...(await applied())) >= withPlan);
   const traffic = relays.map((relay) => relay.recorded()).join('');
   return { cluster, relays, seen: [...words, secret].filter((word) => traffic.includes(word)) };
 }
