@@ -79,7 +79,7 @@ export class PeerListener {
     this.#unproven.delete(remote);
   }
 
-  /** Exempts a connection only from the time limit. Call this for a client that asks for nothing that needs a proof. */
+  /** Exempts a connection only from the time limit. Call this for a client that needs no credentials. */
   served(remote: string): void {
     this.#unproven.get(remote)?.();
   }

@@ -17,7 +17,7 @@ let latest: { readonly secret: string; readonly authority: KeyAndCertificate } |
 
 /**
  * Returns the keys with which this node connects: its own, or else new ones from the authority that follows from the
- * secret, or null if it has neither. The first call with a secret blocks for about 0.1 s.
+ * secret, or null if it has neither. The first call with a secret blocks for about 0.2 s.
  */
 export function keysFor(nodeId: NodeId, { secret, tls }: PeerTransportOptions['security']): TlsSource | null {
   if (tls !== null || secret === null) return tls;
