@@ -65,7 +65,7 @@ function sendAfterHandshake(bytes: Uint8Array): Promise<void> {
 
 /**
  * Connects again and again with a different id and an unknown protocol version. Each attempt is refused before any
- * proof, with a message that contains the id.
+ * welcome, with a message that contains the id.
  */
 async function connectWithManyIds(port: number): Promise<void> {
   for (let index = 0; index < 3 * maxReportsPerHost; index += 1) {
