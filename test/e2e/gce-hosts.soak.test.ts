@@ -14,7 +14,8 @@ let cluster: HealingCluster | null = null;
 
 beforeEach(async () => {
   google = await FakeGoogleCloud.start();
-  google.templates.set('projects/p/global/instanceTemplates/node', {});
+  google.templates.set('projects/p/global/instanceTemplates/node', {
+ serviceAccounts: [{ email: 'default', scopes: ['https://www.googleapis.com/auth/cloud-platform'] }] });
   instances = new InstanceProcesses(google, directory);
 });
 afterEach(async () => {
@@ -27,6 +28,7 @@ afterEach(async () => {
 it('a cluster on instances of Compute Engine heals itself, and changes its size', async () => {
   const running = await startHealingCluster({
     ...google.environment,
+    SECRET_MANAGER_API_ENDPOINT: google.url,
     API_SERVER_PROVIDER: 'gce',
     API_SERVER_GCE_PROJECT: 'p',
     API_SERVER_GCE_ZONE: 'z',
@@ -35,6 +37,7 @@ it('a cluster on instances of Compute Engine heals itself, and changes its size'
   cluster = running;
   const names = (): readonly string[] => google.machines.map(({ name }) => name);
   expect(await running.healed()).toHaveLength(3);
+  expect(JSON.stringify(google.machines)).not.toMatch(/CLUSTER_SECRET|API_AUTH_TOKEN/);
 
   // The founder is one of them.
   await Promise.all(['tutti-node-1', 'tutti-node-2'].map((name) => instances.kill(name)));

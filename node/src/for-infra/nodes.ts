@@ -11,7 +11,7 @@ export {
   writeMasked,
 } from '../cli/temporary-cluster/node-values.ts';
 export { packageFiles } from '../cli/temporary-cluster/package-files.ts';
-export { tarOf } from '../cli/temporary-cluster/tar.ts';
+export { tarOf } from '../lib/files/tar.ts';
 export type { ClusterHealth } from '../server/api/health.ts';
 export { healthObject } from '../server/discovery/bucket/names.ts';
 export { baseFormat } from '../cluster/state/formats.ts';

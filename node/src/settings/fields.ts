@@ -13,6 +13,7 @@ export interface Setting {
   readonly flag: string | null;
   /** Whether the flag takes no argument and means true. */
   readonly isSwitch: boolean;
+  readonly isSecret?: true;
   readonly schema: z.ZodType;
   /** The default as help and documentation show it. */
   readonly defaultText: string;
@@ -143,7 +144,7 @@ export const secret = (
   env: string,
   schema: z.ZodType<string, string>,
   help: string,
-): Setting & { schema: z.ZodType<string | null> } => optional(env, schema, help, null);
+): Setting & { schema: z.ZodType<string | null> } => ({ ...optional(env, schema, help, null), isSecret: true });
 
 /** A SETTINGS_INVALID that keeps its problems apart, for callers that list them with their own. */
 export class SettingsError extends TuttiError {

@@ -60,6 +60,12 @@ export const settings = {
     'A folder with one file for each additional environment variable of this node, such as a secret in OTEL_EXPORTER_OTLP_HEADERS. The node reads it when it starts; the environment takes precedence.',
     null,
   ),
+  settingsFrom: optional(
+    'CLUSTER_SETTINGS_FROM',
+    text,
+    'Like CLUSTER_SETTINGS_DIR, but one JSON object with all variables: a file, or projects/PROJECT/secrets/SECRET in Secret Manager, with or without /versions/N. `tutti api-server` sets it for containers and instances.',
+    null,
+  ),
   bindAddress: setting(
     'CLUSTER_BIND_ADDR',
     peerAddress.default({ host: '127.0.0.1', port: 7000 }),

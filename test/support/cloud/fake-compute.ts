@@ -3,6 +3,8 @@ interface MetadataItem {
   readonly value: string;
 }
 
+const defaultServiceAccount = '123-compute@developer.gserviceaccount.com';
+
 export interface FakeMachine {
   readonly name: string;
   readonly zone: string;
@@ -105,7 +107,7 @@ export class FakeCompute {
     if (/zones\/[^/]+\/operations$/.test(rest)) return answer({ items: this.#operationsOf(query.get('filter') ?? '') });
     const [, region = ''] = /^projects\/[^/]+(?:\/regions\/([^/]+))?$/.exec(rest) ?? [];
     return /^projects\/[^/]+(\/regions\/[^/]+)?$/.test(rest)
-      ? answer({ quotas: this.quotas.get(region) ?? [] })
+      ? answer({ quotas: this.quotas.get(region) ?? [], ...(region === '' && { defaultServiceAccount }) })
       : refuse(501, `unsupported request: ${what}`);
   }
 

@@ -36,6 +36,8 @@ export class FakeGoogleCloud extends FakeCompute {
   buckets: { readonly name: string; readonly timeCreated: string }[] = [];
   /** The versions of each secret, keyed by its full name. An empty list is a secret without a version. */
   readonly secrets = new Map<string, string[]>();
+  /** The policy of each secret that has one. */
+  readonly secretPolicies = new Map<string, object>();
   /** The worker pools, whose names are "projects/PROJECT/locations/REGION/workerPools/NAME". */
   pools: { readonly name: string; readonly labels: object; scaling?: object; terminalCondition?: object }[] = [];
   /** Called before each answer, so that a simulation can bring this state up to date. */
@@ -121,7 +123,9 @@ export class FakeGoogleCloud extends FakeCompute {
     // With GCE_METADATA_HOST, this server also gives the user a login.
     if (what.startsWith('GET /computeMetadata/'))
       return { ...answer({ access_token: 'a-token', expires_in: 3600 }), headers: { 'metadata-flavor': 'Google' } };
-    const [, api = '', rest = ''] = /^\w+ \/(upload\/storage|[a-z]+)\/v[12](?:beta1)?\/(.*)$/.exec(what) ?? [];
+    // SECRET_MANAGER_API_ENDPOINT names only a host.
+    const withApi = what.replace(/ (?=\/v1\/projects\/[^/]+\/secrets)/, ' /secretmanager');
+    const [, api = '', rest = ''] = /^\w+ \/(upload\/storage|[a-z]+)\/v[12](?:beta1)?\/(.*)$/.exec(withApi) ?? [];
     const refusal = this.#refusal(what, apiNames[api] ?? api, url);
     if (refusal !== null) return refusal;
     if (rest.endsWith('testIamPermissions')) return this.#granted(what, body);
@@ -164,7 +168,7 @@ export class FakeGoogleCloud extends FakeCompute {
         return spec === undefined ? disabled(api) : answer({ spec });
       }
       case 'secretmanager':
-        return this.#secret(rest, body);
+        return query.has('secretId') ? this.#newSecret(`${rest}/${query.get('secretId')!}`) : this.#secret(rest, body);
       case 'billing':
         return answer({ billingEnabled: true });
       default:
@@ -193,6 +197,12 @@ export class FakeGoogleCloud extends FakeCompute {
     return answer({ permissions: permissions.filter((one) => this.#userFor(what).has(one)) });
   }
 
+  #newSecret(name: string): Answer {
+    if (this.secrets.has(name)) return refuse(409, `Secret [${name}] already exists.`);
+    this.secrets.set(name, []);
+    return answer({ name });
+  }
+
   #secret(rest: string, body: string): Answer {
     const [, name = '', verb = ''] = /^(projects\/[^/]+\/secrets\/[^/:]+)(.*)$/.exec(rest) ?? [];
     const versions = this.secrets.get(name);
@@ -200,8 +210,15 @@ export class FakeGoogleCloud extends FakeCompute {
     const newest = (): Answer => answer({ name: `${name}/versions/${versions.length}`, state: 'ENABLED' });
     if (verb === '') return answer({ name });
     if (verb === '/versions/latest') return versions.length > 0 ? newest() : refuse(404, `${name} has no versions.`);
-    if (verb === '/versions/latest:access')
-      return answer({ payload: { data: Buffer.from(versions.at(-1)!).toString('base64') } });
+    const [, wanted] = /^\/versions\/(\w+):access$/.exec(verb) ?? [];
+    if (wanted !== undefined) {
+      const number = wanted === 'latest' ? versions.length : Number(wanted);
+      const text = versions[number - 1];
+      if (text === undefined) return refuse(404, `${name} has no version ${wanted}.`);
+      return answer({ name: `${name}/versions/${number}`, payload: { data: Buffer.from(text).toString('base64') } });
+    }
+    if (verb === ':setIamPolicy') this.secretPolicies.set(name, (JSON.parse(body) as { policy: object }).policy);
+    if (verb.endsWith('IamPolicy')) return answer(this.secretPolicies.get(name) ?? { etag: 'ACAB' });
     if (verb !== ':addVersion') return refuse(501, `unsupported request for a secret: ${verb}`);
     const { payload } = JSON.parse(body) as { readonly payload: { readonly data: string } };
     versions.push(Buffer.from(payload.data, 'base64').toString('utf8'));

@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { bundleScript } from '../../../infra/src/boot/scripts.ts';
-import { tarOf } from '../../../node/src/cli/temporary-cluster/tar.ts';
+import { tarOf } from '../../../node/src/lib/files/tar.ts';
 import { FakeGoogle } from '../integrations/google/storage/fake-google.ts';
 
 const archive = tarOf([{ path: 'node/bin/tutti', isExecutable: true, content: Buffer.from('the launcher') }]);

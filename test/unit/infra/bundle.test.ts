@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { tarOf } from '../../../node/src/cli/temporary-cluster/tar.ts';
+import { tarOf } from '../../../node/src/lib/files/tar.ts';
 
 describe('tarOf', () => {
   let folder: string;

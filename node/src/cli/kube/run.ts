@@ -11,7 +11,7 @@ import { withBaseline } from '../results/baseline-option.ts';
 import { CommandFailure, type CommandHost, listenForInterrupts } from '../temporary-cluster/cluster.ts';
 import { packageFiles } from '../temporary-cluster/package-files.ts';
 import { runOnce } from '../temporary-cluster/run-once.ts';
-import { tarOf } from '../temporary-cluster/tar.ts';
+import { tarOf } from '../../lib/files/tar.ts';
 import type { KubeOptions } from './options.ts';
 import { JobCluster } from './job-cluster.ts';
 import { jobSpecOf } from './job-spec.ts';

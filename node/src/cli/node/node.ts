@@ -35,7 +35,11 @@ Example, three nodes on one machine:
     )
     .action(async (options: Record<string, string>) => {
       Object.assign(process.env, readSettingsFolder(process.env));
-      const read = readSettings(process.env, flagsOf(options));
+      let read = readSettings(process.env, flagsOf(options));
+      if (read.settingsFrom !== null) {
+        await (await import('../../server/keys/stored-settings.ts')).addStoredSettings(read, process.env);
+        read = readSettings(process.env, flagsOf(options));
+      }
       const { bindProblems } = await import('../../server/security.ts');
       const warnings = checkNodeSettings(read, process.env, bindProblems(read));
       const { runNode } = await import('../../server/run.ts');

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TuttiError } from '../../lib/errors.ts';
-import type { ArchivedFile } from './tar.ts';
+import type { ArchivedFile } from '../../lib/files/tar.ts';
 
 const dist = 'node/dist';
 /** The manual and the examples stay out: nodes do not need them, and a change of a page must not replace the nodes. */

@@ -1,7 +1,6 @@
 import { keepSynced, syncOnce } from '../../integrations/google/secrets/keep-synced.ts';
-import { secretScope } from '../../integrations/google/secrets/secret.ts';
+import { secretManagerAccess } from '../../integrations/google/secrets/secret.ts';
 import { syncCredentials, type SyncOptions } from '../../integrations/google/secrets/sync.ts';
-import { defaultCredentials, noCredentials } from '../../integrations/google/credentials.ts';
 import { systemClock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { createLog } from '../../lib/logger.ts';
@@ -32,12 +31,7 @@ export async function runSync(settings: CredentialsSettings, print: (line: strin
 
 async function syncOptions(settings: CredentialsSettings): Promise<SyncOptions> {
   const { credentialsDir: folder, credentialsKeysSecret: keys, credentialsTokenSecret: token } = settings;
-  const { secretManagerApiEndpoint, secretManagerApiEndpointAuth } = settings;
   if (folder === null) throw new TuttiError('SETTINGS_INVALID', 'CREDENTIALS_DIR: required');
-  const sendsToken = secretManagerApiEndpoint === null || secretManagerApiEndpointAuth === 'adc';
-  const access = {
-    endpoint: secretManagerApiEndpoint === null ? null : new URL(secretManagerApiEndpoint),
-    credentials: sendsToken ? await defaultCredentials(secretScope) : noCredentials,
-  };
+  const access = await secretManagerAccess(settings);
   return { access, keys, token, planValues: settings.credentialsPlanSecret, folder };
 }

@@ -7,6 +7,7 @@ import { engineError, unlessGone } from './engine-errors.ts';
 import {
   clusterLabel,
   type ContainerTemplate,
+  dataFolder,
   endpoint,
   founderLabel,
   isCurrent,
@@ -14,6 +15,7 @@ import {
   nodeContainer,
   nodeName,
   publishedUrl,
+  secretsArchive,
 } from './node-container.ts';
 
 /** The time that a node gets to hand over its load, as in docker-compose.yml. */
@@ -62,10 +64,7 @@ export class DockerPlatform implements Platform {
     const { Labels } = await this.#docker.getVolume(id).inspect().catch(engineError);
     const options = nodeContainer(this.#template, { id, founds: Labels?.[founderLabel] === 'true' });
     const found = await this.#find(id);
-    if (found !== null && isCurrent(found.Config.Labels, options)) {
-      await this.#container(found).start().catch(engineError);
-      return;
-    }
+    if (found !== null && isCurrent(found.Config.Labels, options)) return this.#startWithSecrets(this.#container(found));
     if (found !== null) await this.#delete(found);
     const created = await this.#docker.createContainer(options).catch(engineError);
     // Older engines accept only one network for a new container.
@@ -73,7 +72,7 @@ export class DockerPlatform implements Platform {
       const connection = { Container: id, EndpointConfig: endpoint };
       await this.#docker.getNetwork(name).connect(connection).catch(engineError);
     }
-    await created.start().catch(engineError);
+    await this.#startWithSecrets(created);
   }
 
   async whyEnded(id: string): Promise<string> {
@@ -99,6 +98,11 @@ export class DockerPlatform implements Platform {
   async stop(id: string): Promise<void> {
     // After this signal, the node remains a member. The container's init does not pass on SIGABRT, which does the same.
     await this.#end(id, 'SIGUSR2');
+  }
+
+  async #startWithSecrets(container: Container): Promise<void> {
+    await container.putArchive(secretsArchive(this.#template), { path: dataFolder }).catch(engineError);
+    await container.start().catch(engineError);
   }
 
   async #machine(id: string, isFounder: boolean): Promise<Machine> {

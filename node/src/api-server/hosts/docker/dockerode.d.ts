@@ -72,6 +72,8 @@ declare module 'dockerode' {
   export interface Container {
     inspect(): Promise<ContainerInfo>;
     start(): Promise<unknown>;
+    /** Unpacks a tar archive into a folder, also while the container does not run. */
+    putArchive(archive: Buffer, options: { readonly path: string }): Promise<unknown>;
     kill(options: { readonly signal: string }): Promise<unknown>;
     /** Resolves when the container has ended. */
     wait(options: { readonly abortSignal: AbortSignal }): Promise<unknown>;

@@ -1,12 +1,18 @@
 import { createHash } from 'node:crypto';
 import type { ContainerOptions, Mount } from 'dockerode';
+import { tarOf } from '../../../lib/files/tar.ts';
 import { joiningSettings, oneMachineDefaults } from '../joining.ts';
+import { splitSecrets } from '../machines/secret-settings.ts';
 
 /** The label whose value is the cluster's name. Containers and volumes without this label are never touched. */
 export const clusterLabel = 'tutti.cluster';
 export const founderLabel = 'tutti.founder';
 /** A container that was created with other settings is not started again, but replaced. */
 const settingsLabel = 'tutti.settings';
+
+export const dataFolder = '/data';
+/** It lies in the node's volume, because Docker copies nothing else into a read-only container. */
+const secretsFile = 'secret-settings.json';
 
 const clusterPort = 7000;
 const apiPort = 8080;
@@ -48,7 +54,7 @@ export function containerEnvironment(
     ...joiningSettings({ id, name: nodeName(id), baseUrl, founds }),
     CLUSTER_BIND_ADDR: `0.0.0.0:${clusterPort}`,
     CLUSTER_HEALTH_ADDR: `0.0.0.0:${apiPort}`,
-    CLUSTER_DATA_DIR: '/data',
+    CLUSTER_DATA_DIR: dataFolder,
   };
 }
 
@@ -58,7 +64,11 @@ export function nodeContainer(
   node: { readonly id: string; readonly founds: boolean },
 ): ContainerOptions {
   const { apiPorts, cluster, extraHosts, image, labels, mounts, networks } = template;
-  const environment = containerEnvironment(template, node);
+  const { shown } = splitSecrets(template.environment);
+  const environment = {
+    ...containerEnvironment({ ...template, environment: shown }, node),
+    CLUSTER_SETTINGS_FROM: `${dataFolder}/${secretsFile}`,
+  };
   const options: ContainerOptions = {
     name: node.id,
     // The node's API refuses requests that are addressed to any name but that of its host.
@@ -74,7 +84,7 @@ export function nodeContainer(
       Tmpfs: { '/tmp': '' },
       CapDrop: ['ALL'],
       SecurityOpt: ['no-new-privileges:true'],
-      Mounts: [{ Type: 'volume', Source: node.id, Target: '/data' }, ...mounts],
+      Mounts: [{ Type: 'volume', Source: node.id, Target: dataFolder }, ...mounts],
       PortBindings: { [apiPortKey]: [{ HostIp: '127.0.0.1', HostPort: `${apiPorts.first}-${apiPorts.last}` }] },
       NetworkMode: networks[0]!.name,
       ...(extraHosts.length > 0 && { ExtraHosts: extraHosts }),
@@ -88,6 +98,10 @@ export function nodeContainer(
     .digest('hex');
   return { ...options, Labels: { ...options.Labels, [settingsLabel]: digest } };
 }
+
+/** Returns the archive for `dataFolder` with the settings that `docker inspect` must not show. */
+export const secretsArchive = ({ environment }: ContainerTemplate): Buffer =>
+  tarOf([{ path: secretsFile, isExecutable: false, content: Buffer.from(splitSecrets(environment).secretJson) }]);
 
 /** Returns whether a container with these labels was created with these options. */
 export const isCurrent = (labels: Readonly<Record<string, string>>, { Labels }: ContainerOptions): boolean =>

@@ -1,5 +1,7 @@
-import { computeScope, type TemplateName, ZoneInstances } from '../../../integrations/google/compute/zone-instances.ts';
+import { computeScope, type InstanceProperties, type TemplateName, ZoneInstances } from '../../../integrations/google/compute/zone-instances.ts';
 import { defaultCredentials, noCredentials } from '../../../integrations/google/credentials.ts';
+import { secretManagerAccess } from '../../../integrations/google/secrets/secret.ts';
+import { shareSecret } from '../../../integrations/google/secrets/share-secret.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { formatAddress } from '../../../lib/net/address.ts';
 import { isLoopback } from '../../../lib/net/loopback.ts';
@@ -7,6 +9,7 @@ import { reachableAddress } from '../../../server/discovery/own-address.ts';
 import type { Settings } from '../../../settings/schema.ts';
 import type { Patience } from '../decide.ts';
 import type { OpenedPlatform, PlatformOptions } from '../machines/platform.ts';
+import { splitSecrets } from '../machines/secret-settings.ts';
 import { GcePlatform, type InstanceTemplate } from './gce-platform.ts';
 import { instanceEnvironment } from './instance-settings.ts';
 
@@ -20,8 +23,8 @@ const patience: Patience = {
 };
 
 /**
- * Connects to Compute Engine, and reads the template of the instances. Rejects with SETTINGS_INVALID if that fails, or
- * if the nodes could not start.
+ * Connects to Compute Engine, reads the template of the instances, and stores their secrets in Secret Manager. Rejects
+ * with SETTINGS_INVALID if that fails, or if the nodes could not start.
  */
 export async function openGce(options: PlatformOptions): Promise<OpenedPlatform> {
   try {
@@ -43,10 +46,10 @@ async function open({ apiScheme, check, environment, settings }: PlatformOptions
     throw new Error('set API_SERVER_GCE_PROJECT, API_SERVER_GCE_ZONE and API_SERVER_GCE_TEMPLATE');
   const endpoint = new URL(gceEndpoint ?? publicEndpoint);
   const baseUrl = settings.apiServerBaseUrl ?? `${apiScheme}://${await ownAddress(settings, endpoint)}`;
-  const shared = { baseUrl, environment: withSecrets(environment, settings) };
-  const example = instanceEnvironment(shared, { id: 'node-1', founds: true });
-  check(example);
-  const broken = Object.keys(example).find((variable) => /[\r\n]/.test(example[variable]!));
+  const all = withSecrets(environment, settings);
+  check(instanceEnvironment({ baseUrl, environment: all }, { id: 'node-1', founds: true }));
+  const { shown, secretJson } = splitSecrets(all);
+  const broken = Object.keys(shown).find((variable) => /[\r\n]/.test(shown[variable]!));
   if (broken !== undefined) throw new Error(`${broken} must not contain a line break`);
   const credentials = endpoint.protocol === 'http:' ? noCredentials : await defaultCredentials(computeScope);
   const instances = await ZoneInstances.load({ endpoint, credentials, project, zone });
@@ -59,14 +62,30 @@ async function open({ apiScheme, check, environment, settings }: PlatformOptions
         'create the template with auto-delete for each disk',
     );
   }
-  const template: InstanceTemplate = {
-    name,
-    properties,
-    apiScheme,
-    settings: shared,
-    cluster: hostsClusterName ?? 'tutti',
-  };
+  const cluster = hostsClusterName ?? 'tutti';
+  const reader = await accountOf(properties, name, instances);
+  // Each zone may have a cluster of this name.
+  const secret = { project, id: `${cluster}-${zone}-settings`, region: zone.replace(/-[a-z]$/, ''), reader };
+  const version = await shareSecret(await secretManagerAccess(settings), { ...secret, text: secretJson });
+  const shared = { baseUrl, environment: { ...shown, CLUSTER_SETTINGS_FROM: version } };
+  const template: InstanceTemplate = { name, properties, apiScheme, settings: shared, cluster };
   return { platform: new GcePlatform(instances, template), baseUrl, patience };
+}
+
+/** Returns the email address of the instances' service account. Throws if they could not read a secret with it. */
+async function accountOf(
+  { serviceAccounts }: InstanceProperties,
+  { name }: TemplateName,
+  instances: ZoneInstances,
+): Promise<string> {
+  const { email, scopes } = serviceAccounts?.[0] ?? {};
+  if (email == null || scopes?.some((scope) => scope.endsWith('/cloud-platform')) !== true) {
+    throw new Error(
+      `the instances of the template ${name} could not read their secrets in Secret Manager; ` +
+        'create the template with a service account and --scopes=cloud-platform',
+    );
+  }
+  return email === 'default' ? instances.defaultServiceAccount() : email;
 }
 
 /** Returns the host:port at which the instances reach this api-server. */

@@ -64,6 +64,13 @@ export class ZoneInstances {
     return properties ?? {};
   }
 
+  /** Resolves with the email address of the service account that a template calls `default`. */
+  async defaultServiceAccount(): Promise<string> {
+    const { project } = this.#zone;
+    const [found] = await this.#send('projects', 'project', (client, options) => client.get({ project }, options));
+    return found.defaultServiceAccount ?? '';
+  }
+
   /** Resolves with the instances that have this label. */
   async list(label: string, value: string): Promise<readonly Instance[]> {
     const found = await this.#list<Instance>('instances', 'instances', `labels.${label} = "${value}"`);

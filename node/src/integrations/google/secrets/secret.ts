@@ -1,12 +1,13 @@
 import { orNull } from '../../../lib/or-null.ts';
 import { decodeText } from '../../../lib/text/decode-text.ts';
+import { defaultCredentials, noCredentials } from '../credentials.ts';
 import { GoogleFailure } from '../failure.ts';
 import { fetchBody, type GoogleAccess } from '../request.ts';
 
 /** The JSON API of Secret Manager. */
 const publicEndpoint = 'https://secretmanager.googleapis.com';
 /** Secret Manager has no narrower scope. The permissions on each secret decide what the token can read. */
-export const secretScope = 'https://www.googleapis.com/auth/cloud-platform';
+const secretScope = 'https://www.googleapis.com/auth/cloud-platform';
 /** Secret Manager usually responds within a tenth of a second. */
 const requestTimeoutMs = 5_000;
 /** A secret has at most 64 KiB, which are 86 KiB in base64. */
@@ -14,6 +15,22 @@ const maxResponseBytes = 128 * 1024;
 
 /** "projects/PROJECT/secrets/SECRET", optionally with "/versions/VERSION". */
 export const secretName = /^projects\/([a-z0-9:.-]+)\/secrets\/([A-Za-z0-9_-]{1,255})(\/versions\/[\w-]{1,63})?$/;
+
+/** Returns the way to Secret Manager. Any endpoint but Google's own gets a token only with `adc`. */
+export async function secretManagerAccess(settings: {
+  readonly secretManagerApiEndpoint: string | null;
+  readonly secretManagerApiEndpointAuth: 'none' | 'adc' | null;
+}): Promise<GoogleAccess> {
+  const { secretManagerApiEndpoint: endpoint, secretManagerApiEndpointAuth: auth } = settings;
+  return {
+    endpoint: endpoint === null ? null : new URL(endpoint),
+    credentials: endpoint === null || auth === 'adc' ? await defaultCredentials(secretScope) : noCredentials,
+  };
+}
+
+/** Returns the URL of a resource, or of one of its methods. */
+export const secretUrl = ({ endpoint }: GoogleAccess, path: string): URL =>
+  new URL(`/v1/${path}`, endpoint ?? publicEndpoint);
 
 /** One version of a secret. */
 export interface SecretText {
@@ -29,10 +46,7 @@ export interface SecretText {
  */
 export async function readSecret(access: GoogleAccess, name: string, signal: AbortSignal): Promise<SecretText> {
   const [, project = '', secret = '', version] = secretName.exec(name) ?? [];
-  const url = new URL(
-    `/v1/${name}${version === undefined ? '/versions/latest' : ''}:access`,
-    access.endpoint ?? publicEndpoint,
-  );
+  const url = secretUrl(access, `${name}${version === undefined ? '/versions/latest' : ''}:access`);
   const body = await fetchBody(access.credentials, url, {
     about: name,
     missing:

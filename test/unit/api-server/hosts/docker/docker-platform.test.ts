@@ -33,11 +33,11 @@ function addOwn(network = 'shop_tutti'): void {
   engine.containers.set(hostname(), engine.containers.get('shop-api-server-1')!);
 }
 
-const open = (environment: Record<string, string> = {}): Promise<OpenedPlatform> =>
+const open = (environment: Record<string, string> = {}, forNodes: Record<string, string> = {}): Promise<OpenedPlatform> =>
   openPlatform(engine.client, {
     settings: readSettings(environment),
     apiScheme: 'http',
-    environment: { ...insecure, CLUSTER_REGION: 'eu' },
+    environment: { ...insecure, CLUSTER_REGION: 'eu', ...forNodes },
     check: checkNodes,
   });
 
@@ -87,6 +87,20 @@ describe('nodes in containers', () => {
     await (await open()).platform.start('shop-node-1');
     expect(engine.created).toHaveLength(2);
     expect(engine.calls).toEqual([1, 1, 0, 1].map((starts) => `${starts === 1 ? 'start' : 'delete'} shop-node-1`));
+  });
+
+  it('get their secrets as a file, which is current at each start', async () => {
+    addOwn();
+    for (const PASSWORD of ['hunter2', 'hunter3']) {
+      const secrets = { API_AUTH_TOKEN: PASSWORD.repeat(3), PASSWORD };
+      const { platform } = await open({}, secrets);
+      await platform.start(await platform.create(1, true));
+      const { path, archive } = engine.archives.get('shop-node-1')!;
+      expect(engine.created[0]!.Env).toContain(`CLUSTER_SETTINGS_FROM=${path}/secret-settings.json`);
+      expect(archive.toString()).toContain(JSON.stringify(secrets));
+      engine.end('shop-node-1', 0);
+    }
+    expect(JSON.stringify(engine.created)).not.toContain('hunter');
   });
 
   it('say why they ended', async () => {

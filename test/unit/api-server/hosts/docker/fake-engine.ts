@@ -14,6 +14,8 @@ export class FakeEngine {
   readonly created: ContainerOptions[] = [];
   /** What was done to containers, such as "start shop-node-1". */
   readonly calls: string[] = [];
+  /** The last archive that each container has got. */
+  readonly archives = new Map<string, { readonly path: string; readonly archive: Buffer }>();
   lastWords = '';
 
   readonly client = {
@@ -68,6 +70,7 @@ export class FakeEngine {
         this.add(name, Config.Labels);
         return this.#did(`start ${name}`);
       },
+      putArchive: (archive, { path }) => Promise.resolve(this.archives.set(name, { path, archive })),
       kill: async ({ signal }) => {
         if (!(await inspect()).State.Running) throw failure(409, `container ${name} is not running`);
         this.end(name, 0);

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openGce } from '../../../../../node/src/api-server/hosts/gce/open.ts';
 import type { OpenedPlatform, Platform } from '../../../../../node/src/api-server/hosts/machines/platform.ts';
 import { checkNodes } from '../../../../../node/src/api-server/hosts/open-provider.ts';
+import { addStoredSettings } from '../../../../../node/src/server/keys/stored-settings.ts';
 import { readSettings } from '../../../../../node/src/settings/read.ts';
 import { FakeGoogleCloud } from '../../../../support/cloud/fake-google-cloud.ts';
 import { Principal } from '../../../../support/cloud/iam/principal.ts';
@@ -9,6 +10,10 @@ import { Principal } from '../../../../support/cloud/iam/principal.ts';
 const template = 'projects/p/global/instanceTemplates/node';
 const userData = { key: 'user-data', value: '#cloud-config' };
 const boot = { deviceName: 'boot', autoDelete: true };
+const scopes = ['https://www.googleapis.com/auth/cloud-platform'];
+const serviceAccounts = [{ email: 'default', scopes }];
+const secret = 'projects/p/secrets/tutti-z-settings';
+const computeRoles = ['roles/compute.instanceAdmin.v1', 'roles/iam.serviceAccountUser'];
 const token = 'a token of 16 characters';
 const settings = {
   API_SERVER_ADDR: '10.0.0.9:7070',
@@ -21,8 +26,8 @@ let google: FakeGoogleCloud;
 
 beforeEach(async () => {
   google = await FakeGoogleCloud.start();
-  google.user = Principal.user('roles/compute.instanceAdmin.v1', 'roles/iam.serviceAccountUser');
-  google.templates.set(template, { labels: { team: 'a' }, metadata: { items: [userData] }, disks: [boot] });
+  google.user = Principal.user(...computeRoles, 'roles/secretmanager.admin');
+  google.templates.set(template, { labels: { team: 'a' }, metadata: { items: [userData] }, disks: [boot], serviceAccounts });
 });
 afterEach(() => google.stop());
 
@@ -31,7 +36,7 @@ function open(
   forNodes: Readonly<Record<string, string>> = {},
 ): Promise<OpenedPlatform> {
   return openGce({
-    settings: readSettings({ ...settings, ...google.environment, ...changes }),
+    settings: readSettings({ ...settings, ...google.environment, SECRET_MANAGER_API_ENDPOINT: google.url, ...changes }),
     apiScheme: 'http',
     environment: {
       CLUSTER_REGION: 'eu',
@@ -61,7 +66,6 @@ describe('nodes on instances of Compute Engine', () => {
     });
     expect(settingsOf(0).toSorted()).toEqual([
       '',
-      `API_AUTH_TOKEN=${token}`,
       'API_SERVER_BASE_URL=http://10.0.0.9:7070',
       'BOOTSTRAP_HOST=true',
       'CLUSTER_BIND_ADDR=0.0.0.0:7000',
@@ -70,7 +74,7 @@ describe('nodes on instances of Compute Engine', () => {
       'CLUSTER_LEAVE_ON_STOP=true',
       'CLUSTER_NODE_ID=tutti-node-1',
       'CLUSTER_REGION=eu',
-      'CLUSTER_SECRET=a secret of 16 characters',
+      `CLUSTER_SETTINGS_FROM=${secret}/versions/1`,
       'DISCOVERY_MODE=api-server',
     ]);
     const { lastStartTimestamp } = google.machines[0]!;
@@ -140,7 +144,7 @@ describe('nodes on instances of Compute Engine', () => {
   });
 
   it('can come from a regional template of another project', async () => {
-    google.templates.set('projects/q/regions/r/instanceTemplates/t', { disks: [] });
+    google.templates.set('projects/q/regions/r/instanceTemplates/t', { disks: [], serviceAccounts });
     const selfLink = 'https://www.googleapis.com/compute/v1/projects/q/regions/r/instanceTemplates/t';
     await (await opened({ API_SERVER_GCE_TEMPLATE: selfLink })).create(1, true);
     expect(google.machines).toHaveLength(1);
@@ -154,7 +158,56 @@ describe('nodes on instances of Compute Engine', () => {
   });
 });
 
+describe('the secrets of instances', () => {
+  const role = 'roles/secretmanager.secretAccessor';
+  const forNodes = {
+    PASSWORD: 'two\nlines',
+    OTEL_EXPORTER_OTLP_HEADERS: 'key=hunter2',
+    CONSUL_HTTP_TOKEN: 'hunter2',
+    https_proxy: 'http://ann:hunter2@proxy',
+  };
+
+  it('are only named in the metadata, and a node with the granted role reads them', async () => {
+    await (await open({}, { ...forNodes, SECRET_MANAGER_API_ENDPOINT: google.url })).platform.create(1, true);
+    expect(JSON.stringify(google.machines)).not.toMatch(/hunter2|lines|16 characters/);
+    const members = ['serviceAccount:123-compute@developer.gserviceaccount.com'];
+    expect(google.secretPolicies.get(secret)).toEqual({ etag: 'ACAB', bindings: [{ role, members }] });
+
+    google.user = new Principal('the node', [{ role, on: secret }]);
+    google.failures.push({ status: 403, body: 'the role has no effect yet' });
+    const ofNode = Object.fromEntries(settingsOf(0).map((line) => line.split('=') as [string, string]));
+    await addStoredSettings(readSettings(ofNode), ofNode);
+    expect(ofNode).toMatchObject({ ...forNodes, API_AUTH_TOKEN: token, CLUSTER_SECRET: 'a secret of 16 characters' });
+  });
+
+  it('get a new version only when they change, and keep their other readers', async () => {
+    const others = { role, members: ['user:ann@example.com'] };
+    google.secrets.set(secret, []);
+    google.secretPolicies.set(secret, { bindings: [others] });
+    google.templates.set(template, { serviceAccounts: [{ email: 'node@p.iam.gserviceaccount.com', scopes }] });
+    await open();
+    await open({}, { CLUSTER_REGION: 'us' });
+    await (await open({}, forNodes)).platform.create(1, true);
+    expect(settingsOf(0)).toContain(`CLUSTER_SETTINGS_FROM=${secret}/versions/2`);
+    const own = { role, members: ['serviceAccount:node@p.iam.gserviceaccount.com'] };
+    expect(google.secretPolicies.get(secret)).toEqual({ bindings: [others, own] });
+  });
+});
+
 describe('instances are refused', () => {
+  it('if the api-server cannot store their secrets', async () => {
+    google.user = Principal.user(...computeRoles);
+    await expect(open()).rejects.toThrow('--role=roles/secretmanager.admin');
+  });
+
+  it.for([{}, { serviceAccounts: [{ email: 'default', scopes: [`${scopes[0]!}.read-only`] }] }])(
+    'if they could not read their secrets (%#)',
+    async (properties) => {
+      google.templates.set(template, properties);
+      await expect(open()).rejects.toThrow('with a service account and --scopes=cloud-platform');
+    },
+  );
+
   it.each([
     [{ API_SERVER_GCE_ZONE: '' }, 'set API_SERVER_GCE_PROJECT, API_SERVER_GCE_ZONE and API_SERVER_GCE_TEMPLATE'],
     [{ API_SERVER_ADDR: '127.0.0.1:7070' }, 'no instance can reach API_SERVER_ADDR; set it to 0.0.0.0:7070'],
