@@ -15,7 +15,8 @@ let cluster: HealingCluster | null = null;
 beforeEach(async () => {
   google = await FakeGoogleCloud.start();
   google.templates.set('projects/p/global/instanceTemplates/node', {
- serviceAccounts: [{ email: 'default', scopes: ['https://www.googleapis.com/auth/cloud-platform'] }] });
+    serviceAccounts: [{ email: 'default', scopes: ['https://www.googleapis.com/auth/cloud-platform'] }],
+  });
   instances = new InstanceProcesses(google, directory);
 });
 afterEach(async () => {

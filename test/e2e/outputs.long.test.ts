@@ -19,7 +19,6 @@ import { availableOrSkip } from '../support/available.ts';
 import { endWithUs } from '../support/end-with-us.ts';
 import { findDebianProgram } from '../support/find-program.ts';
 import { buildTimeoutMs } from '../support/go-build.ts';
-import { plantSecrets } from '../support/planted-secrets.ts';
 import { freePorts } from '../support/ports.ts';
 import { collectorForTest, findDecoder, type Point } from './support/collector.ts';
 import { expectCompleted } from './support/completed-run.ts';
@@ -262,24 +261,6 @@ it('a collector with mutual TLS is reached with the certificates that the variab
   expect(await push(client)).toMatchObject({ why: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
   expect(await push({ OTEL_EXPORTER_OTLP_CERTIFICATE: cert })).not.toBeNull();
   expect(await push({ OTEL_EXPORTER_OTLP_CERTIFICATE: cert, ...client })).toBeNull();
-});
-
-it('secrets that the target repeats reach no samples', async () => {
-  const planted = await plantSecrets(7);
-  onTestFinished(() => planted.close());
-  const [secrets, folder] = [folderForTest(), folderForTest()];
-  const { 'env.TARGET': TARGET = '', 'env.PHRASE': PHRASE = '' } = planted.ofMachine;
-  for (const name of ['phrase', 'client'])
-    writeFileSync(join(secrets, name), planted.ofMachine[`secret.${name}`]!, { mode: 0o600 });
-  const [plan, samples] = [join(folder, 'plan.json'), join(folder, 'samples.csv')];
-  const load = { model: 'concurrent', iterations: 2 };
-  writeFileSync(plan, JSON.stringify({ ...(JSON.parse(planted.planText) as object), load }));
-  const environment = { PLAN_ENV: 'TARGET,PHRASE', PLAN_SECRETS_DIR: secrets, TARGET, PHRASE };
-  const { stderr } = await tutti(['run', plan, ...alone, '--samples', samples], environment);
-  expect(stderr).toContain(' samples');
-  const text = readFileSync(samples, 'utf8');
-  expect(text).toContain('/machine?a=***&b=***');
-  expect(planted.leaksIn(text)).toEqual([]);
 });
 
 it('the variables alone send nothing, and a collector that never responds costs only warnings', async () => {

@@ -15,10 +15,42 @@ const outsidePlan = [
   'cookie',
   'rotated',
 ];
-const inPlan = ['header', 'column', 'plainColumn', 'field', 'url', 'basic'];
+const inPlan = ['header', 'column', 'plainColumn', 'field', 'url', 'basic', 'variable', 'query', 'part'];
 const origins = [...outsidePlan, ...inPlan];
+/** These go only to Prometheus, or come only from it. */
+const ofMonitoring = ['monitorPassword', 'monitorHeader', 'matcher', 'label', 'labelUrl'];
+/** Prometheus repeats what tutti can know without the iterations of the run. */
+const inLabels = [
+  'env',
+  'file',
+  'client',
+  'header',
+  'field',
+  'url',
+  'basic',
+  'variable',
+  'query',
+  'part',
+  ...ofMonitoring.slice(0, 3),
+];
+/** Only the fact that each occurs once tells these from words. */
+const oneTimeTokens = ['bamotelusina', 'korasetimund'];
 /** These travel in headers or URLs. The others have characters that every encoding changes. */
-const tokens = ['oauth', 'setup', 'setupList', 'extracted', 'cached', 'cookie', 'rotated', 'header', 'url'];
+const tokens = [
+  'oauth',
+  'setup',
+  'setupList',
+  'extracted',
+  'cached',
+  'cookie',
+  'rotated',
+  'header',
+  'url',
+  'query',
+  'labelUrl',
+  'matcher',
+  'monitorHeader',
+];
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const forms: Readonly<Record<string, (secret: string) => string>> = {
@@ -46,6 +78,8 @@ const places: Readonly<Record<string, object>> = {
 
 export interface PlantedSecrets {
   readonly planText: string;
+  /** The same plan for two iterations, with queries whose Prometheus repeats secrets in labels, warnings and an error. */
+  readonly monitoredText: string;
   /** The values of `env.TARGET`, `env.PHRASE`, `secret.phrase` and `secret.client`. */
   readonly ofMachine: Readonly<Record<string, string>>;
   readonly url: string;
@@ -68,7 +102,7 @@ export async function plantSecrets(seed: number): Promise<PlantedSecrets> {
   const pick = <Item>(items: ArrayLike<Item>): Item => items[Math.floor(random() * items.length)]!;
   const word = (length: number): string => Array.from({ length }, () => pick('bcdfghjkmnpqrvwxz')).join('');
   const secrets = Object.fromEntries(
-    origins.map((origin) => [
+    [...origins, ...ofMonitoring].map((origin) => [
       origin,
       `${word(5)}${pick('234')}${word(3)}${tokens.includes(origin) ? '-' : ' &"/é'}${word(5)}`,
     ]),
@@ -80,11 +114,46 @@ export async function plantSecrets(seed: number): Promise<PlantedSecrets> {
       return { origin, place, said: `said ${forms[form]!(secrets[origin]!)}`, cutAt: 187 + Math.floor(random() * 7) };
     }),
   );
+  const inAnyForm = (origin: string): string => `said ${forms[pick(Object.keys(forms))]!(secrets[origin]!)}`;
+  const answerAsPrometheus = (asked: URLSearchParams): readonly [status: number, body: object] => {
+    const nowSecs = Date.now() / 1_000;
+    if (asked.get('query') === 'time()') return [200, { data: { result: [nowSecs, String(nowSecs)] } }];
+    if (asked.get('query')!.includes('(')) return [200, { status: 'success', data: { resultType: 'matrix' } }];
+    const warnings = [inLabels.map(inAnyForm).join(', ')];
+    // The check before the run must pass.
+    if (asked.get('query') === 'refused' && seen.has('/last')) return [400, { error: warnings[0] }];
+    const metric = {
+      ...Object.fromEntries(inLabels.map((origin, at) => [`note${at}`, inAnyForm(origin)])),
+      api_key: secrets.label,
+      dsn: `postgres://kim:${secrets.labelUrl}@db.example`,
+    };
+    const [start, end, step] = ['start', 'end', 'step'].map((name) => Number(asked.get(name))) as [
+      number,
+      number,
+      number,
+    ];
+    const values = Array.from({ length: Math.floor((end - start) / step) + 1 }, (_, at) => [start + at * step, '1']);
+    const result = Object.entries(metric)
+      .slice(asked.get('query') === 'more' ? 10 : 0)
+      .slice(0, 10)
+      .map(([label, text]) => ({ metric: { [label]: text }, values }));
+    return [
+      200,
+      { status: 'success', data: { resultType: 'matrix', result }, warnings: [`PromQL info: ${warnings[0]!}`] },
+    ];
+  };
+  const unusedTokens = [...oneTimeTokens];
   const seen = new Set<string>();
   let onPlayed!: () => void;
   const played = new Promise<void>((resolve) => (onPlayed = resolve));
   const server = createServer((request, response) => {
     const { pathname, searchParams } = new URL(request.resume().url!, 'http://target');
+    if (pathname.startsWith('/api/v1/')) {
+      const [status, body] = answerAsPrometheus(searchParams);
+      return void response.writeHead(status).end(JSON.stringify(body));
+    }
+    if (pathname === '/once' && unusedTokens.length > 0)
+      return void response.writeHead(302, { Location: `/confirm/${unusedTokens.pop()!}` }).end();
     const isRepeated = seen.has(request.url!);
     seen.add(request.url!);
     const { origin, place, said = '', cutAt = 0 } = cases[Number(searchParams.get('case') ?? NaN)] ?? {};
@@ -99,6 +168,10 @@ export async function plantSecrets(seed: number): Promise<PlantedSecrets> {
     if (pathname === '/cached') response.setHeader('Set-Cookie', `visit=${secrets.cookie}`);
     if (pathname === '/rotate') response.setHeader('Set-Cookie', `turn=${secrets.rotated}`);
     if (place === undefined) return void response.end(JSON.stringify(answers[pathname] ?? {}));
+    const encoded = encodeURIComponent(secrets[origin!]!);
+    response.setHeader('X-Served-By', `said%20${encoded}`);
+    response.setHeader('Server-Timing', `${encoded};dur=1;desc="said ${encoded}"`);
+    response.statusMessage = `said ${encoded}`;
     if (origin === 'rotated' && place !== 'redirect') response.setHeader('Set-Cookie', 'turn=; Max-Age=0');
     if (!isRepeated) response.setHeader('X-Note', 'ok');
     else if (place === 'header') response.setHeader('X-Note', said);
@@ -123,6 +196,9 @@ export async function plantSecrets(seed: number): Promise<PlantedSecrets> {
     get('/machine', { queryParams: { a: '${env.PHRASE}', b: '${secret.phrase}' } }),
     get('/form', { method: 'POST', form: { password: '${word}' } }),
     get('/json', { method: 'POST', json: { password: secrets.field, link: `ftp://kim:${secrets.url}@files.example` } }),
+    get('/query', { queryParams: { api_key: secrets.query, v: '${apiToken}' } }),
+    get('/multipart', { method: 'POST', multipart: [{ name: 'password', value: secrets.part }] }),
+    get('/once'),
     ...Object.keys(places).map((group) => ({
       name: group,
       steps: cases.flatMap(({ origin, place }, at) => {
@@ -141,13 +217,31 @@ export async function plantSecrets(seed: number): Promise<PlantedSecrets> {
   const plan = {
     version: '1.0',
     config: { baseUrl: '${env.TARGET}', duration: '10m', timeout: '5m', workers: 1, showBodies: true, auth },
+    variables: { apiToken: secrets.variable },
     load: { model: 'concurrent' },
     setup: [{ ...get('/setup'), ...take('a', 'b') }],
     teardown: [{ ...get('/teardown'), assertions: [{ type: 'jsonPath', path: '$', expected: 'ok' }] }],
     scenarios: [{ name: 'all', dataFile: { rows: [{ pin: secrets.column, word: secrets.plainColumn }] }, steps }],
   };
+  const monitoring = {
+    prometheus: url,
+    auth: { type: 'basic', user: 'kim', password: secrets.monitorPassword },
+    headers: { 'X-Api-Key': secrets.monitorHeader },
+    delay: '1s',
+  };
+  const metrics = {
+    up: { query: `up{token="${secrets.matcher}"}` },
+    more: { query: 'more' },
+    refused: { query: 'refused' },
+  };
+  const partsOf = (secret: string): readonly string[] => [
+    secret.slice(0, 6),
+    secret.slice(-5),
+    base64(`ann:${secret}`).slice(8, 16),
+  ];
   return {
     planText: JSON.stringify(plan, null, 1),
+    monitoredText: JSON.stringify({ ...plan, load: { ...plan.load, iterations: 2 }, monitoring, metrics }, null, 1),
     ofMachine: {
       'env.TARGET': url,
       'env.PHRASE': secrets.env!,
@@ -158,11 +252,10 @@ export async function plantSecrets(seed: number): Promise<PlantedSecrets> {
     failingSteps: cases.length,
     played,
     leaksIn: (text, hasPlan = false) => [
-      ...(hasPlan ? outsidePlan : origins).filter((origin) =>
-        [secrets[origin]!.slice(0, 6), secrets[origin]!.slice(-5), base64(`ann:${secrets[origin]}`).slice(8, 16)].some(
-          (part) => text.includes(part),
-        ),
+      ...(hasPlan ? [...outsidePlan, 'label', 'labelUrl'] : Object.keys(secrets)).filter((origin) =>
+        partsOf(secrets[origin]!).some((part) => text.includes(part)),
       ),
+      ...(hasPlan ? [] : oneTimeTokens.filter((token) => text.includes(token))),
       ...(text.match(/said(?: |%20)\w.{0,20}/g) ?? []),
     ],
     close() {

@@ -8,7 +8,7 @@ const topics: Readonly<Record<string, RegExp>> = {
   'Sending load': /^(GENERATORS|SOURCE_ADDRESSES|ALLOW_METADATA_ADDRESSES|CLIENT_(CERT|KEY)_PATH)$/,
   'Values for plans': /^PLAN_(ENV|SECRETS|GOOGLE|ALLOW_CODE)/,
   'Results and logs': /^(HISTORY_|GCS_RESULTS_|METRICS_|OTLP_|SAMPLES_|LOG_)/,
-  'The node': /^CLUSTER_(ENABLED|SETTINGS_DIR|(BIND|HEALTH|SELF)_ADDR|NODE_ID|REGION|ROLE)$/,
+  'The node': /^CLUSTER_(ENABLED|SETTINGS_(DIR|FROM)|(BIND|HEALTH|SELF)_ADDR|NODE_ID|REGION|ROLE)$/,
   'Members and discovery':
     /^(CLUSTER_(NODES|ELASTIC|RESUME|SHUTDOWN|FOUNDERS|ID$|EXPECT|MIN_PEERS|LEAVE|REMOVE)|(GCS_)?DISCOVERY_|GCE_|CONSUL_(SERVICE|DNS)|HOST_NAME|BOOTSTRAP_)/,
   'Where plans come from': /^(CLUSTER_(CONFIG|FILES|ON)_|PLAN_MIN_|(CONSUL|GCS)_CONFIG_|GCS_(POLL|STACK)_)/,
@@ -22,7 +22,8 @@ const topics: Readonly<Record<string, RegExp>> = {
 
 const introductions: Readonly<Partial<Record<string, string>>> = {
   'Reaching Consul and Cloud Storage': 'tutti reads the Consul variables only if it uses Consul.',
-  'Keys from Secret Manager': 'These settings belong to `tutti credentials sync`.',
+  'Keys from Secret Manager':
+    'These settings belong to `tutti credentials sync`. The endpoint also applies to `CLUSTER_SETTINGS_FROM`.',
   'Self-healing clusters': 'Except for `API_SERVER_BASE_URL`, these settings belong to `tutti api-server`.',
 };
 

@@ -49,7 +49,7 @@ async function publicUrls(): Promise<(path: string) => string> {
       if (path.startsWith(pathname)) return new URL('..', real[api]).href + path.slice(pathname.length);
     }
     // Nodes are given only the host of an API.
-    return (path.includes('/secrets/') ? real.secretManager : real.storage).origin + path;
+    return (/\/secrets[/?]/.test(path) ? real.secretManager : real.storage).origin + path;
   };
 }
 

@@ -7,11 +7,12 @@ import type { RunReport, ThresholdReport } from '../../../node/src/load/result/s
 import { mapSteps } from '../../../node/src/load/aggregate/report-input.ts';
 import { reportInputOf, type RunTally } from '../../../node/src/load/aggregate/tally.ts';
 import { withShownTarget } from '../../../node/src/load/run/shown-target.ts';
+import { parseAndWarn } from '../../../node/src/load/validate/check-plan.ts';
 import { derivedFormats } from '../../../node/src/report/formats.ts';
 import { limitsOn } from '../../../node/src/report/limits.ts';
 import { renderAs } from '../../../node/src/report/render.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
-import { changed, minimal, planOf, problemsOf } from '../load/plan/a-plan.ts';
+import { changed, minimal, planOf } from '../load/plan/a-plan.ts';
 import { mixedInput, mixedText } from '../load/result/mixed-sample.ts';
 
 const judgedBy = (threshold: string): RunReport => buildReport(mixedInput({ text: mixedText(`{ ${threshold} }`) }));
@@ -94,13 +95,35 @@ describe('config.traceUrl', () => {
   });
 
   it.for([
+    'https://console.cloud.google.com/traces/list?tid=${traceId}&project=my-project-123456&authuser=1',
+    'https://g.example/explore?orgId=1&left={"datasource":"P214B5B846CF3925F","queries":[{"query":"${traceId}"}]}',
+    'https://t.example/search?key=trace_id&session=${traceId}',
+  ])('may be %s, as the refusal of a credential advises', (url) =>
+    expect(parseAndWarn(withUrl(url))).toMatchObject({ plan: { traceUrl: url } }),
+  );
+
+  it.for([
     [withUrl('https://t.example/'), 'does not contain ${traceId}'],
     [withUrl('javascript:${traceId}'), 'does not start with http'],
     [withUrl('https://me:pw@t.example/${traceId}'), 'which reports would show'],
     [withUrl('https://t.example/${traceId}?k=${secret.key}'), 'because reports show it'],
+    [withUrl('https://t.example/${traceId}?api_key=hunter2'), 'holds a credential in "api_key"'],
+    [withUrl('https://t.example/#id=${traceId}&access_token=hunter2'), 'in "access_token"'],
+    [withUrl('https://t.example/${traceId}?q=%7B%22password%22:%22hunter2%22%7D'), 'in "password"'],
+    [withUrl('https://t.example/eyJhbGciOiJIUzI1NiJ9.e30.c2ln/${traceId}'), 'holds a credential, which'],
+    [`${withUrl('https://t.example/${token}/${traceId}')}variables: { token: hunter22 }`, 'named like a credential'],
+    [
+      withUrl('https://t.example/hunter22/${traceId}').replace(
+        '  duration',
+        '  customHeaders: X-Api-Key:hunter22\n  duration',
+      ),
+      'holds a credential, which',
+    ],
     [withUrl('https://t.example/${traceId}', false), 'add "traceparent: true"'],
   ])('is refused with a remedy (%#)', ([text, message]) => {
-    expect(problemsOf(text!)).toEqual([expect.stringContaining(message!)]);
+    expect(parseAndWarn(text!)).toMatchObject({
+      problems: [{ field: 'config.traceUrl', message: expect.stringContaining(message!) as string }],
+    });
   });
 
   it('links the slowest requests, but only to web pages', () => {

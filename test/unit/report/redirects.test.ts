@@ -37,3 +37,10 @@ it('a redirect that only corrects the path, or that few requests get, is not nam
     path === '/docs' ? redirect('/docs/') : path === '/offer' && number % 7 === 0 ? redirect('/sale') : page;
   expect(redirectList(reportOf(site, [get('/docs'), get('/offer')])).items).toEqual([]);
 });
+
+it('an address that occurs once is not named, because its words may be a token', () => {
+  const site: Answers = ({ path, number }) =>
+    path === '/offer' ? redirect(number === 0 ? '/confirm/bamotelusina' : '/sale') : page;
+  const { bins } = reportOf(site, [get('/offer')]).scenarios[0]!.steps[0]!.responses!;
+  expect(bins.map(({ address }) => address)).toEqual(['*', '/sale']);
+});

@@ -14,6 +14,8 @@ import { printJson, printLine } from '../output.ts';
 import { loadPlanSilently } from './plan-file.ts';
 import { totalAt } from '../../load/schedule/curve.ts';
 import { toStoredPlan } from '../../load/plan/stored.ts';
+import { maskStoredPlan } from '../../load/secrets/mask-stored-plan.ts';
+import { PlanValueMask } from '../../load/secrets/plan-value-mask.ts';
 
 const plotWidth = 60;
 const nameWidth = 28;
@@ -21,15 +23,17 @@ const maybeOn = '·';
 /** The plot is this much longer than the last known time of a load whose end depends on the target. */
 const roomForUnknownEnd = 1.25;
 
+export type ValidateOptions = PlanOverrides & { readonly json?: true; readonly showSecrets?: true };
+
 /** Runs `tutti validate`. Other programs read its first line and its JSON. */
-export async function validate(file: string, options: PlanOverrides & { readonly json?: true }): Promise<void> {
-  // Any other option may suit only one profile.
-  const checksProfiles = Object.keys(options).every((name) => name === 'json');
-  const plan = await withQueryWarnings((await loadPlanSilently(file, options, { checksProfiles })).plan);
-  if (options.json) return printJson(toStoredPlan(plan), true);
+export async function validate(file: string, { json, showSecrets, ...overrides }: ValidateOptions): Promise<void> {
+  // An override may suit only one profile.
+  const checksProfiles = Object.keys(overrides).length === 0;
+  const plan = await withQueryWarnings((await loadPlanSilently(file, overrides, { checksProfiles })).plan);
+  if (json) return printJson(showSecrets ? toStoredPlan(plan) : maskStoredPlan(toStoredPlan(plan)), true);
   const steps = sumBy(plan.scenarios, (scenario) => scenario.steps.filter(({ kind }) => kind !== 'resources').length);
   printLine(
-    `${file}: valid. ${describeLoadAndLength(plan)}, ${formatCounted(plan.scenarios.length, 'scenario')} with ${formatCounted(steps, 'step')}, against ${plan.baseUrl}`,
+    `${file}: valid. ${describeLoadAndLength(plan)}, ${formatCounted(plan.scenarios.length, 'scenario')} with ${formatCounted(steps, 'step')}, against ${new PlanValueMask().url(plan.baseUrl)}`,
   );
   for (const line of describeRun(plan)) printLine(line);
 }

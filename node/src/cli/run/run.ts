@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { exitCodeAdvice, exitCodeMeanings, exitCodes } from '../../lib/exit-codes.ts';
@@ -13,6 +13,7 @@ import { readingToken, readSettings } from '../../settings/read.ts';
 import { addSummaryOptions, checkOutputFiles, type OutputFlags, printNote, printReport } from '../output.ts';
 import { urlExamples } from '../help/overview.ts';
 import { addPassEnvOption, localSecretReader, type PassEnvOptions, readPassedEnv } from '../plan/pass-env.ts';
+import type { ValidateOptions } from '../plan/validate.ts';
 import { adviseWithoutPlan } from '../url/advice.ts';
 import { isUrl } from '../url/request-options.ts';
 import { loadPlanFromEnv, loadPlanOrUrl } from '../plan/plan-file.ts';
@@ -90,8 +91,11 @@ export function addRunCommands(program: Command): void {
   const validateCommand = program
     .command('validate <plan>')
     .description('Check a plan without running it, and say what it will do.')
-    .option('--json', 'print the parsed plan with all defaults, and with the secrets in its headers and bodies')
-    .action(async (file: string, options: PlanOverrides & { readonly json?: true }) =>
+    .option('--json', 'print the parsed plan with all defaults, and with *** for values that may be secret')
+    .addOption(
+      new Option('--show-secrets', 'like --json, but with all values, test data and files').implies({ json: true }),
+    )
+    .action(async (file: string, options: ValidateOptions) =>
       (await import('../plan/validate.ts')).validate(file, options),
     );
   addPlanOptions(validateCommand);

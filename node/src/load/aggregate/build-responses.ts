@@ -22,6 +22,8 @@ interface PlacedStep extends ObservedStep {
   readonly names: Pick<ResponseChange, 'scenario' | 'step'>;
   /** Its position among the steps of all scenarios. */
   readonly position: number;
+  /** Its `bins` for the result, which name no address that occurred once, as that of a one-time token does. */
+  readonly shownBins: StepResponses['bins'];
 }
 
 /** A step that has ended at many addresses lists only the most frequent. */
@@ -35,9 +37,9 @@ export function* examineResponses(input: ReportInput, until: number): Generator<
   let changes: RunResponses['changes'] = [];
   const journeys = new Map<string, PlacedStep[]>();
   for (const step of observedSteps(input, until)) {
-    const { bins, otherStatuses, checked, isSubmission, names, position } = step;
+    const { bins, shownBins, otherStatuses, checked, isSubmission, names, position } = step;
     responses[position] = {
-      bins,
+      bins: shownBins,
       ...(otherStatuses && { otherStatuses }),
       ...(checked && { checked }),
       ...(isSubmission && { isSubmission }),
@@ -91,7 +93,7 @@ function* observedSteps(input: ReportInput, until: number): Generator<PlacedStep
         ...(sentCount(sent, 'submissions') > 0 && { isSubmission: true }),
         names: { scenario: scenario.name, step: scenario.steps[row]!.name },
         position,
-        bins: sumOf(spans),
+        ...sumsOf(spans),
         periods: spans.map(({ from, to, bins }) => ({ fromMs: from * 1_000, toMs: to * 1_000, bins: readBins(bins!) })),
         ...(otherStatuses.length > 0 && { otherStatuses }),
         hasNoContent: statuses.has(204),
@@ -104,11 +106,15 @@ function* observedSteps(input: ReportInput, until: number): Generator<PlacedStep
   }
 }
 
-function sumOf(spans: Series): StepResponses['bins'] {
+function sumsOf(spans: Series): Pick<PlacedStep, 'bins' | 'shownBins'> {
   const all = sumOfBins(spans.map(({ bins }) => bins!));
-  const frequent = byAddress(readBins(all)).map(([first]) => first!.address);
-  if (frequent.length <= maxAddresses) return readBins(all);
-  return readBins(sumOfBins([all], (address) => frequent.indexOf(address) < maxAddresses));
+  const frequent = byAddress(readBins(all)).slice(0, maxAddresses);
+  const naming = (groups: typeof frequent): StepResponses['bins'] =>
+    readBins(sumOfBins([all], (address) => groups.some(([first]) => first!.address === address)));
+  return {
+    bins: naming(frequent),
+    shownBins: naming(frequent.filter((bins) => bins.length > 1 || bins[0]!.count > 1)),
+  };
 }
 
 function mostUsersOf(input: ReportInput, scenario: number): number {

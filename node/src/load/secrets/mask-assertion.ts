@@ -27,7 +27,7 @@ export function maskFailure(assertion: Assertion, found: string): Pick<Assertion
     case 'expression':
       return {
         expected: describeAssertion({ ...assertion, expect: prose(maskExpression(assertion.expect)) }),
-        example: withPaths(found.replace(/(?<=the path )\/\S*/, withoutTokens)),
+        example: withPaths(withoutPathTokens(found)),
       };
     case 'jsonPath':
     case 'xpath':
@@ -39,11 +39,17 @@ export function maskFailure(assertion: Assertion, found: string): Pick<Assertion
       const masked = 'path' in assertion ? { ...assertion, path: maskExpressionsIn(assertion.path) } : assertion;
       return {
         expected: describeAssertion(wanted === null ? masked : { ...masked, expected: shown(wanted) }),
-        example: isCredential ? withoutValues(found) : withPaths(found),
+        example: isCredential
+          ? withoutValues(found)
+          : withPaths('path' in assertion ? found : withoutPathTokens(found)),
       };
     }
   }
 }
+
+/** Hides the tokens in the path that a response has ended at, or that a header such as Location names. */
+const withoutPathTokens = (found: string): string =>
+  found.replace(/(?<=the path |^"(?:https?:\/\/[^/"]+)?)\/[^\s"?]*/, withoutTokens);
 
 /** Hides the values in `found`, except a scheme such as Bearer, "", null, true, false and tutti's own phrases. */
 function withoutValues(found: string): string {

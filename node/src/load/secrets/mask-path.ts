@@ -1,3 +1,4 @@
+import { hasRandomLetters } from '../../lib/text/words.ts';
 import { hidden } from './known-values.ts';
 
 // A redirect may put a token anywhere in its path, and no rule knows all tokens. So this keeps only what reads as words.
@@ -12,7 +13,7 @@ const unspeakable = /[b-df-hj-np-tv-xz]{5}/i;
 const shortNumber = /^\d[\dx]{0,2}$/;
 
 function readsAsWords(segment: string): boolean {
-  if (segment.length > maxSegmentLength || unspeakable.test(segment)) return false;
+  if (segment.length > maxSegmentLength || unspeakable.test(segment) || hasRandomLetters(segment)) return false;
   const parts = segment.split(/[._-]/).filter((part) => part !== '');
   return parts.some((part) => word.test(part)) && parts.every((part) => word.test(part) || shortNumber.test(part));
 }

@@ -12,11 +12,9 @@ import {
   type YAMLMap,
 } from 'yaml';
 import { hidden } from './known-values.ts';
-import { maskExpression, maskExpressionsIn } from './mask-expression.ts';
 import { annotatedSchema, type JsonSchema, type Mask, readDocument } from '../plan/document.ts';
 import { withoutLookAlikes } from '../syntax/look-alikes.ts';
 import { isHarmlessHeader, namesCredential, PlanValueMask } from './plan-value-mask.ts';
-import { TrafficMask } from './traffic-mask.ts';
 
 /** How to mask each key of a mapping. `*` stands for any other key. A list has the shape of its items. */
 interface Shape {
@@ -108,15 +106,8 @@ class DocumentMasker {
   }
 
   hideCredentialsEverywhere(): void {
-    const mask = new TrafficMask();
-    for (const credential of this.#values.credentials) mask.learn(credential);
-    for (const node of this.#uses.keys()) {
-      // Pieces at odd indexes are variables. `${secret.key}` must stay readable even if a password is "secret".
-      const pieces = textOf(node)
-        .split(/(\$\{[\w.-]+\})/)
-        .map((piece, index) => (index % 2 === 1 ? piece : mask.withoutKnown(piece)));
-      setText(node, pieces.join(''));
-    }
+    const hide = this.#values.credentialHider();
+    for (const node of this.#uses.keys()) setText(node, hide(textOf(node)));
   }
 
   #maskText(node: Scalar, kind: Mask, name: string, parent: YAMLMap | null): void {
@@ -127,7 +118,7 @@ class DocumentMasker {
     const uses = this.#uses.get(node) ?? new Set();
     const use = `${kind} ${namesCredential(subject)} ${kind === 'header' && isHarmlessHeader(subject)}`;
     if (uses.has(use)) return;
-    const masked = this.#masked(maskExpressionsIn(written), kind, subject);
+    const masked = this.#values.as(kind, subject, written);
     // If aliases use a scalar in several ways that hide different parts, the whole scalar is hidden.
     const before = uses.size === 0 ? written : textOf(node);
     if (masked !== written) setText(node, before === written || before === masked ? masked : hidden);
@@ -140,33 +131,6 @@ class DocumentMasker {
     const beside = (key: string): string => this.#textOf(parent?.get(key, true));
     if (name === 'expected') return beside('jsonPath') || beside('xpath') || beside('path') || beside('header');
     return name === 'value' ? beside('name') : name;
-  }
-
-  #masked(text: string, kind: Mask, subject: string): string {
-    const values = this.#values;
-    const name = namesCredential(subject) ? 'secret' : '';
-    switch (kind) {
-      case 'prose':
-      case 'url':
-      case 'headerList':
-      case 'body':
-        return values[kind](text);
-      case 'header':
-        return values.header(subject, text);
-      case 'expected':
-        return name === '' ? values.prose(text) : values.value(name, text);
-      case 'value':
-        return /^(?:true|false|null)$/.test(text) && name === '' ? text : values.value(name, text);
-      case 'proxy':
-        return text.includes('://') ? values.url(text) : values.url(`//${text}`).slice(2);
-      case 'secret':
-        return values.value('secret', text);
-      case 'expression':
-        return values.prose(maskExpression(text));
-      case 'data':
-        values.value(name, text);
-        return hidden;
-    }
   }
 
   #resolved(node: unknown): unknown {

@@ -1,6 +1,6 @@
 import type { RequestSpec } from '../plan/steps.ts';
 import { maskExpressionsIn } from './mask-expression.ts';
-import { PlanValueMask } from './plan-value-mask.ts';
+import { outsideVariables, PlanValueMask } from './plan-value-mask.ts';
 import type { TrafficMask } from './traffic-mask.ts';
 
 /**
@@ -13,9 +13,8 @@ export function maskRequest({ method, path, queryParams }: RequestSpec, known: T
     ({ name, value }) => `${mask.prose(name)}=${mask.value(name, maskExpressionsIn(value))}`,
   );
   const rest = query.length === 0 ? '' : `${path.includes('?') ? '&' : '?'}${query.join('&')}`;
-  // Pieces at odd indexes are variables, which stay readable.
-  return `${mask.prose(maskExpressionsIn(method))} ${mask.url(maskExpressionsIn(path))}${rest}`
-    .split(/(\$\{[\w.-]+\})/)
-    .map((piece, at) => (at % 2 === 1 ? piece : known.withoutKnown(piece)))
-    .join('');
+  return outsideVariables(
+    `${mask.prose(maskExpressionsIn(method))} ${mask.url(maskExpressionsIn(path))}${rest}`,
+    known,
+  );
 }

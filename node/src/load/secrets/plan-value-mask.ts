@@ -1,4 +1,6 @@
 import { hidden } from './known-values.ts';
+import { maskExpression, maskExpressionsIn } from './mask-expression.ts';
+import type { Mask } from '../plan/document.ts';
 import { isVariableName, scanTemplate, splitColumnName } from '../syntax/template.ts';
 import { credentialHeader, TrafficMask } from './traffic-mask.ts';
 import { credentialField } from './secret-fields.ts';
@@ -18,10 +20,45 @@ const minTokenLength = 20;
 
 /**
  * Masks the values written in a plan, with one method for each kind of value. It collects the values whose names
- * suggest a credential, so that the caller can hide them in other places too.
+ * suggest a credential, so that they can be hidden in other places too.
  */
 export class PlanValueMask {
-  readonly credentials = new Set<string>();
+  readonly #credentials = new Set<string>();
+
+  /** Masks a text of any kind. `subject` is the name that describes it, such as that of its header. */
+  as(kind: Mask, subject: string, written: string): string {
+    const text = maskExpressionsIn(written);
+    const name = namesCredential(subject) ? 'secret' : '';
+    switch (kind) {
+      case 'prose':
+      case 'url':
+      case 'headerList':
+      case 'body':
+        return this[kind](text);
+      case 'header':
+        return this.header(subject, text);
+      case 'expected':
+        return name === '' ? this.prose(text) : this.value(name, text);
+      case 'value':
+        return /^(?:true|false|null)$/.test(text) && name === '' ? text : this.value(name, text);
+      case 'proxy':
+        return text.includes('://') ? this.url(text) : this.url(`//${text}`).slice(2);
+      case 'secret':
+        return this.value('secret', text);
+      case 'expression':
+        return this.prose(maskExpression(text));
+      case 'data':
+        this.value(name, text);
+        return hidden;
+    }
+  }
+
+  /** Returns a function that hides the credentials which this mask has met so far, wherever they stand. */
+  credentialHider(): (text: string) => string {
+    const mask = new TrafficMask();
+    for (const credential of this.#credentials) mask.learn(credential);
+    return (text) => outsideVariables(text, mask);
+  }
 
   /** Masks free text such as a name. Hides only the secrets in URLs, and values after words such as `password:`. */
   prose(text: string, rules: 'sent' | 'text' = 'sent'): string {
@@ -91,10 +128,17 @@ export class PlanValueMask {
   #learning(act: (mask: TrafficMask) => string): string {
     const mask = new TrafficMask();
     const masked = act(mask);
-    for (const value of mask.known) if (value !== hidden && !value.includes('${')) this.credentials.add(value);
+    for (const value of mask.known) if (value !== hidden && !value.includes('${')) this.#credentials.add(value);
     return masked;
   }
 }
+
+/** Hides what a mask knows, but not in variables: `${secret.key}` must stay readable even if a password is "secret". */
+export const outsideVariables = (text: string, mask: TrafficMask): string =>
+  text
+    .split(/(\$\{[\w.-]+\})/)
+    .map((piece, at) => (at % 2 === 1 ? piece : mask.withoutKnown(piece)))
+    .join('');
 
 export const isHarmlessHeader = (name: string): boolean => harmlessHeader.test(name);
 

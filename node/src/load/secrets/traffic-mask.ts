@@ -1,3 +1,4 @@
+import { hasRandomLetters } from '../../lib/text/words.ts';
 import { fromBase64, hidden, hidePlaces, KnownValues, matchesIn, type Place } from './known-values.ts';
 import { isInstanceName } from './instance-names.ts';
 import { credentialField, isSecret as isSecretField } from './secret-fields.ts';
@@ -187,14 +188,17 @@ function unchanged(text: string): string {
 const isRandom = (word: string): boolean =>
   (word.match(/\d(?=[a-zA-Z])|[A-Z](?=\d)|[a-z](?=[A-Z\d])/g) ?? []).length >= 6;
 
-/** Returns the words that are long, or mix letters and digits. Origins, dates and email addresses are left out. */
+/** Returns the words that are long, have random letters, or mix letters and digits. Origins, dates and email addresses are left out. */
 function unusualWords(text: string): readonly string[] {
   const words = text
     .replace(/\bhttps?:\/\/[\w.:-]+(?![^\s/]*@)|\b\d{4}-\d\d-\d\d[T\d:.+Z-]*/g, ' ')
     .split(/[\s?&]|=(?=[^=])/);
   return words
     .flatMap((word) => (word.startsWith('/') ? word.split('/') : /^[\w.+-]+@[\w-]+\.[\w.-]+$/.test(word) ? [] : word))
-    .filter((word) => word.length >= 16 || (word.length >= 8 && /\d/.test(word) && /[a-z]/i.test(word)));
+    .filter(
+      (word) =>
+        word.length >= 16 || hasRandomLetters(word) || (word.length >= 8 && /\d/.test(word) && /[a-z]/i.test(word)),
+    );
 }
 
 const placeOf = ({ 0: found, index }: RegExpExecArray): Place => ({ from: index, to: index + found.length });

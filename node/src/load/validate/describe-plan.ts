@@ -10,6 +10,8 @@ import { hasChains, planOf, type Schedule, schedulesOf } from '../plan/schedules
 import { describeThreshold } from '../plan/thresholds.ts';
 import { arrivalsBefore } from '../schedule/arrivals.ts';
 import { totalAt } from '../schedule/curve.ts';
+import { maskQuery } from '../secrets/mask-query.ts';
+import { PlanValueMask } from '../secrets/plan-value-mask.ts';
 import { meanThinkMs } from './warnings/load-warnings.ts';
 
 /** Describes the load of a plan and its length in a few words. */
@@ -115,10 +117,12 @@ type Line = readonly [label: string, text: string];
 function describeMonitoring({ monitoring, thresholds = [], baselineThresholds = [] }: Plan): readonly Line[] {
   if (monitoring === undefined) return [];
   const { prometheus, googleProject, delayMs, queries } = monitoring;
-  const source = prometheus ? `${prometheus}, for up to` : `Cloud Monitoring of ${googleProject!}, after`;
+  const source = prometheus
+    ? `${new PlanValueMask().url(prometheus)}, for up to`
+    : `Cloud Monitoring of ${googleProject!}, after`;
   return [
     ['monitor', `when the load has ended, asks ${source} ${formatDurationMs(delayMs)}`],
-    ...queries.map(({ name, query }): Line => ['query', `${name}: ${query.replace(/\s*\n\s*/g, ' ')}`]),
+    ...queries.map(({ name, query }): Line => ['query', `${name}: ${maskQuery(query).replace(/\s*\n\s*/g, ' ')}`]),
     ...[...thresholds, ...baselineThresholds]
       .filter(({ writtenUnit }) => writtenUnit !== undefined)
       .map((each): Line => ['limit', describeThreshold(each)]),

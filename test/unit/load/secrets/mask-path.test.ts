@@ -14,10 +14,13 @@ it.for([
   '/realms/shop/protocol/openid-connect/auth',
   '/maintenance.html',
   '/50x.html',
+  '/myaccount/wishlist/forgotpassword',
+  '/warenkorb/zahlungsart',
 ])('keeps %s, without its query', (path) => expect(maskPath(`${path}?token=secret`)).toBe(path));
 
 it.for([
   ['/orders/1234/pay', '/orders/***/pay'],
+  ['/confirm/raboicxfellr', '/confirm/***'],
   ['/login;jsessionid=1A2B', '/login***'],
   ['/reset/MQ/c2xk9a-5d41402abc4b2a76/', '/reset/MQ/***/'],
   ['/users/ann%40example.com', '/users/***'],

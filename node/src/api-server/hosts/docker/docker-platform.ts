@@ -64,7 +64,8 @@ export class DockerPlatform implements Platform {
     const { Labels } = await this.#docker.getVolume(id).inspect().catch(engineError);
     const options = nodeContainer(this.#template, { id, founds: Labels?.[founderLabel] === 'true' });
     const found = await this.#find(id);
-    if (found !== null && isCurrent(found.Config.Labels, options)) return this.#startWithSecrets(this.#container(found));
+    if (found !== null && isCurrent(found.Config.Labels, options))
+      return this.#startWithSecrets(this.#container(found));
     if (found !== null) await this.#delete(found);
     const created = await this.#docker.createContainer(options).catch(engineError);
     // Older engines accept only one network for a new container.

@@ -1,4 +1,9 @@
-import { computeScope, type InstanceProperties, type TemplateName, ZoneInstances } from '../../../integrations/google/compute/zone-instances.ts';
+import {
+  computeScope,
+  type InstanceProperties,
+  type TemplateName,
+  ZoneInstances,
+} from '../../../integrations/google/compute/zone-instances.ts';
 import { defaultCredentials, noCredentials } from '../../../integrations/google/credentials.ts';
 import { secretManagerAccess } from '../../../integrations/google/secrets/secret.ts';
 import { shareSecret } from '../../../integrations/google/secrets/share-secret.ts';

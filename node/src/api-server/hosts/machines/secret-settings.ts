@@ -3,7 +3,9 @@ import { settings } from '../../../settings/schema.ts';
 
 type Variables = Readonly<Record<string, string>>;
 
-const harmlessSettings = new Set(Object.values<Setting>(settings).flatMap(({ env, isSecret }) => (isSecret ? [] : env)));
+const harmlessSettings = new Set(
+  Object.values<Setting>(settings).flatMap(({ env, isSecret }) => (isSecret ? [] : env)),
+);
 /** Variables that take effect before a node has read its secrets. */
 const neededAtStart =
   /^(SSL_CERT_|NODE_(EXTRA_CA_CERTS|USE_)|(TZ|GOOGLE_APPLICATION_CREDENTIALS|(https?|no|all)_proxy)$)/i;

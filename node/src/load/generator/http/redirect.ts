@@ -1,3 +1,4 @@
+import { withoutTokens } from '../../secrets/mask-path.ts';
 import { withClientBehaviour } from './client-headers.ts';
 import type { Origin, OriginOf } from './origin.ts';
 import { hostOf, type HttpRequest } from './request.ts';
@@ -62,7 +63,7 @@ export function followRedirect(
     http1: null,
   };
   if (method !== request.method && status !== 303 && correctsAddress(request, next))
-    return `status ${status} redirects to ${origin.id}${url.pathname}, which would get a GET without the body; send the POST there, or write followRedirects: false`;
+    return `status ${status} redirects to ${origin.id}${withoutTokens(url.pathname)}, which would get a GET without the body; send the POST there, or write followRedirects: false`;
   return request.closesConnection === true || request.expectsContinue === true ? withClientBehaviour(next) : next;
 }
 

@@ -13,6 +13,7 @@ import { type Container, fieldsOf, isContainer } from './fields.ts';
 import { variablesIn } from '../../syntax/local-names.ts';
 import type { DraftedDocument } from '../draft/draft.ts';
 import type { EarlyFields } from './early-fields.ts';
+import { isCredential } from '../../syntax/values/headers.ts';
 import { holdsContainer } from '../../syntax/values/spelling.ts';
 import { parseMethodValue } from '../../syntax/values/methods.ts';
 
@@ -108,6 +109,13 @@ export class FigureFiller {
     const names = variablesIn(text, field.mask === 'expression', path.at(-1) === 'regex');
     const place = path.filter((key) => typeof key === 'string').join('.');
     if (place.endsWith('.request.method')) return this.#filledMethod(text, names, path);
+    const credential =
+      place === 'config.traceUrl' &&
+      names.find((name) => this.#constants.values.has(name) && isCredential({ name, value: '' }));
+    if (credential) {
+      const message = `\${${clip(credential)}} is named like a credential, which reports would show; remove it, or rename it if it is none`;
+      this.violations.push({ path, message });
+    }
     const isPause = /\.(?:thinkTime|pacing)$/.test(place);
     const mayChange = isPause && names.some((name) => this.#changing.has(name));
     const isFixed = (isFigure(field) || fixedTexts.includes(place) || fixedPlaces.test(place)) && !mayChange;

@@ -4,6 +4,7 @@ import { formatDurationMs } from '../../../lib/text/units.ts';
 import { stretchesOf } from '../../judge/course/index.ts';
 import { type Gap, joinedGaps, type MetricSample, type Reading } from '../../measure/metrics/readings.ts';
 import { planLimits } from '../../plan/limits.ts';
+import { maskQuery } from '../../secrets/mask-query.ts';
 import {
   emptyIn,
   type Frame,
@@ -102,7 +103,7 @@ export function readingFrom(
   const resolutionMs = 1_000 * Math.round(Math.max(intervalMs, windowMs) / 1_000);
   const unmatched = parts.selectors
     .filter((_, at) => answers.times[at]?.newest.length === 0)
-    .map((each) => clip(each, 120));
+    .map((each) => clip(maskQuery(each), 120));
   if (placed.length === 0) {
     const silence = silences.find(({ fromMs, toMs }) => fromMs === 0 && toMs > durationMs - intervalMs);
     return {

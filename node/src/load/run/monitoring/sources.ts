@@ -9,7 +9,9 @@ import { type SecretValues, withBaseUrl, withSecrets } from '../../plan/secrets.
 import { serverUrlProblem } from '../../syntax/values/addresses.ts';
 import { headerProblem } from '../../syntax/values/headers.ts';
 import { hidden } from '../../secrets/known-values.ts';
-import { isCredentialName, TrafficMask } from '../../secrets/traffic-mask.ts';
+import { credentialsInQuery } from '../../secrets/mask-query.ts';
+import { RunSecrets } from '../../secrets/run-secrets.ts';
+import { isCredentialName, type TrafficMask } from '../../secrets/traffic-mask.ts';
 import { explainFailure, openCredentials } from '../google-credentials.ts';
 import { maxAnswerBytes, type MetricSource, QueryFailure, tooLarge } from './query-range.ts';
 
@@ -26,9 +28,12 @@ const expireEveryMs = 10;
 
 /** Opens the source of a plan's `monitoring`. Throws a `QueryFailure` if this machine must not or cannot ask it. */
 export function openSource(plan: Plan, secrets: SecretValues, settings: SourceSettings): MetricSource {
-  const { googleProject: project } = plan.monitoring!;
-  if (project === undefined) return withTimeLimit(openPrometheus(plan, secrets, settings));
-  if (settings.googleProjects?.includes(project)) return withTimeLimit(openCloudMonitoring(project));
+  const { googleProject: project, queries } = plan.monitoring!;
+  // A target may export what the plan has sent to it, and an error may quote the query.
+  const { mask } = new RunSecrets(plan, secrets);
+  for (const each of queries.flatMap(({ query }) => credentialsInQuery(query))) mask.learn(each);
+  if (project === undefined) return withTimeLimit(openPrometheus(plan, secrets, mask, settings));
+  if (settings.googleProjects?.includes(project)) return withTimeLimit(openCloudMonitoring(project, mask));
   throw new QueryFailure(
     `this machine does not let plans read the metrics of ${project}; add it to PLAN_GOOGLE_PROJECTS (for a stack, to tutti:monitoredProjects)`,
   );
@@ -71,6 +76,7 @@ function maskOf(mask: TrafficMask): MetricSource['mask'] {
 function openPrometheus(
   plan: Plan,
   secrets: SecretValues,
+  mask: TrafficMask,
   { allowMetadataAddresses = false, platform }: SourceSettings,
 ): MetricSource {
   const { prometheus: written, auth, headers: ofPlan = [] } = plan.monitoring!;
@@ -80,7 +86,6 @@ function openPrometheus(
   const located = withBaseUrl(plan, secrets);
   if (!located.ok) throw new QueryFailure(located.message);
 
-  const mask = new TrafficMask();
   const secret = auth && withSecrets(auth.type === 'basic' ? auth.password : auth.token, secrets);
   const credentials =
     auth?.type === 'basic' ? Buffer.from(`${withSecrets(auth.user, secrets)}:${secret!}`).toString('base64') : secret;
@@ -143,13 +148,13 @@ function openPrometheus(
 }
 
 /** No key of a plan changes where these requests go, because they carry this machine's token. */
-function openCloudMonitoring(project: string): MetricSource {
+function openCloudMonitoring(project: string, mask: TrafficMask): MetricSource {
   const opened = openCredentials({ scopes: 'https://www.googleapis.com/auth/monitoring.read' });
   const name = 'Cloud Monitoring';
   return {
     name,
     accessRemedy: `enable monitoring.googleapis.com, and grant roles/monitoring.viewer on ${project} to the account of this machine`,
-    mask: maskOf(new TrafficMask()),
+    mask: maskOf(mask),
     async get(path, signal) {
       const client = await opened
         .then(async (auth) => {

@@ -1,16 +1,37 @@
+import { unescape } from 'node:querystring';
 import { clip } from '../../../lib/text/clip.ts';
 import { formOf, type Plan } from '../../plan/plan.ts';
 import { placeholdersOf, scanTemplate } from '../../syntax/template.ts';
 import type { Mistake } from '../../plan/mistake.ts';
 import type { Threshold } from '../../plan/thresholds.ts';
 import { isMeasured, mayRecord, isServerTiming } from '../../plan/metrics.ts';
+import { RunSecrets } from '../../secrets/run-secrets.ts';
+import { isSecret, jsonWebToken } from '../../secrets/secret-fields.ts';
 import { hasNewUuid } from './requests.ts';
 
 /** Finds general settings and thresholds that cannot have the effect that they promise. */
 export const settingMistakes = (plan: Plan): readonly Mistake[] => [
   ...tokenPerRequest(plan),
   ...unrecordedMetrics(plan),
+  ...credentialInTraceUrl(plan),
 ];
+
+/** Matches a name and its value in a query, a fragment or JSON. */
+const urlField = /(?<![\w.-])([\w.-]+)\]?(?:=|":\s*")([^&;#"]*)/g;
+/** A shorter password, such as `admin`, may be a word of the address by chance. */
+const minCredentialLength = 8;
+
+/** A link with `***` in it would not work, so reports show it as it is. */
+function credentialInTraceUrl(plan: Plan): readonly Mistake[] {
+  if (plan.traceUrl === undefined) return [];
+  const url = unescape(plan.traceUrl).replaceAll('${traceId}', '');
+  const [, field] = [...url.matchAll(urlField)].find(([, name, value]) => isSecret(name!, value!)) ?? [];
+  const { known } = new RunSecrets(plan).mask;
+  const hasKnown = url.split(/[/?&;#="]/).some((part) => part.length >= minCredentialLength && known.has(part));
+  if (field === undefined && !hasKnown && url.match(jsonWebToken) === null) return [];
+  const message = `holds a credential${field === undefined ? '' : ` in "${clip(field)}"`}, which reports would show; remove it, and let readers sign in to the site of the traces`;
+  return [{ keys: ['config', 'traceUrl'], message }];
+}
 
 function tokenPerRequest(plan: Plan): readonly Mistake[] {
   return [undefined, ...plan.scenarios].flatMap((sequence) =>

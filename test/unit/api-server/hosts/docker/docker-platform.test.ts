@@ -33,7 +33,10 @@ function addOwn(network = 'shop_tutti'): void {
   engine.containers.set(hostname(), engine.containers.get('shop-api-server-1')!);
 }
 
-const open = (environment: Record<string, string> = {}, forNodes: Record<string, string> = {}): Promise<OpenedPlatform> =>
+const open = (
+  environment: Record<string, string> = {},
+  forNodes: Record<string, string> = {},
+): Promise<OpenedPlatform> =>
   openPlatform(engine.client, {
     settings: readSettings(environment),
     apiScheme: 'http',

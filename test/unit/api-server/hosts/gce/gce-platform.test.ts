@@ -27,7 +27,12 @@ let google: FakeGoogleCloud;
 beforeEach(async () => {
   google = await FakeGoogleCloud.start();
   google.user = Principal.user(...computeRoles, 'roles/secretmanager.admin');
-  google.templates.set(template, { labels: { team: 'a' }, metadata: { items: [userData] }, disks: [boot], serviceAccounts });
+  google.templates.set(template, {
+    labels: { team: 'a' },
+    metadata: { items: [userData] },
+    disks: [boot],
+    serviceAccounts,
+  });
 });
 afterEach(() => google.stop());
 
