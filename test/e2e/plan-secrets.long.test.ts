@@ -49,6 +49,7 @@ const written = (folder: string): readonly string[] =>
 
 it('secrets that the target repeats reach no report, log or disk of a cluster', async () => {
   const { run_id: id } = await cluster.submit(planted.monitoredText, 'one');
+  await planted.played;
   await cluster.until('the run to be in the history', async () =>
     JSON.stringify(await cluster.client.get('/runs')).includes(id),
   );
@@ -81,7 +82,7 @@ it('they reach no terminal, file, history or collector of a run on one machine',
   for (const [shown, ...command] of [
     ['said ***', 'run', plan, ...alone, ...files, '--samples', samples, '--otlp', '--verbose'],
     ['said ***', 'report', result],
-    ['refused mean', 'compare', result, result],
+    ['said ***', 'compare', result, result],
     ['up{token="***"}', 'validate', plan],
     ['"password": "***"', 'validate', plan, '--json'],
   ]) {

@@ -78,7 +78,7 @@ const places: Readonly<Record<string, object>> = {
 
 export interface PlantedSecrets {
   readonly planText: string;
-  /** The same plan for two iterations, with queries whose Prometheus repeats secrets in labels, warnings and an error. */
+  /** The same plan for two iterations, with one-time tokens, and with a Prometheus that repeats secrets. */
   readonly monitoredText: string;
   /** The values of `env.TARGET`, `env.PHRASE`, `secret.phrase` and `secret.client`. */
   readonly ofMachine: Readonly<Record<string, string>>;
@@ -198,7 +198,6 @@ export async function plantSecrets(seed: number): Promise<PlantedSecrets> {
     get('/json', { method: 'POST', json: { password: secrets.field, link: `ftp://kim:${secrets.url}@files.example` } }),
     get('/query', { queryParams: { api_key: secrets.query, v: '${apiToken}' } }),
     get('/multipart', { method: 'POST', multipart: [{ name: 'password', value: secrets.part }] }),
-    get('/once'),
     ...Object.keys(places).map((group) => ({
       name: group,
       steps: cases.flatMap(({ origin, place }, at) => {
@@ -234,6 +233,7 @@ export async function plantSecrets(seed: number): Promise<PlantedSecrets> {
     more: { query: 'more' },
     refused: { query: 'refused' },
   };
+  const scenarios = [{ ...plan.scenarios[0], steps: [get('/once'), ...steps] }];
   const partsOf = (secret: string): readonly string[] => [
     secret.slice(0, 6),
     secret.slice(-5),
@@ -241,7 +241,11 @@ export async function plantSecrets(seed: number): Promise<PlantedSecrets> {
   ];
   return {
     planText: JSON.stringify(plan, null, 1),
-    monitoredText: JSON.stringify({ ...plan, load: { ...plan.load, iterations: 2 }, monitoring, metrics }, null, 1),
+    monitoredText: JSON.stringify(
+      { ...plan, load: { ...plan.load, iterations: 2 }, scenarios, monitoring, metrics },
+      null,
+      1,
+    ),
     ofMachine: {
       'env.TARGET': url,
       'env.PHRASE': secrets.env!,
