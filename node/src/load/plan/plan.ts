@@ -6,6 +6,7 @@ import type { StoredPlan } from './shape/plan-shape.ts';
 import type { Warning } from './warning.ts';
 
 export type { FlowNode, Step };
+export type { Mask } from './mask.ts';
 
 /**
  * A parsed and validated test configuration, with defaults filled in and durations in milliseconds. It is plain data,

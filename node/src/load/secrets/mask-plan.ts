@@ -12,7 +12,8 @@ import {
   type YAMLMap,
 } from 'yaml';
 import { hidden } from './known-values.ts';
-import { annotatedSchema, type JsonSchema, type Mask, readDocument } from '../plan/document.ts';
+import { annotatedSchema, type JsonSchema, readDocument } from '../plan/document.ts';
+import type { Mask } from '../plan/plan.ts';
 import { withoutLookAlikes } from '../syntax/look-alikes.ts';
 import { isHarmlessHeader, namesCredential, PlanValueMask } from './plan-value-mask.ts';
 

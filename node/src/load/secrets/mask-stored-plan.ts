@@ -1,4 +1,4 @@
-import type { Mask } from '../plan/document.ts';
+import type { Mask } from '../plan/plan.ts';
 import type { StoredPlan } from '../plan/stored.ts';
 import { maskQuery } from './mask-query.ts';
 import { PlanValueMask } from './plan-value-mask.ts';

@@ -1,6 +1,6 @@
 import { hidden } from './known-values.ts';
 import { maskExpression, maskExpressionsIn } from './mask-expression.ts';
-import type { Mask } from '../plan/document.ts';
+import type { Mask } from '../plan/plan.ts';
 import { isVariableName, scanTemplate, splitColumnName } from '../syntax/template.ts';
 import { credentialHeader, TrafficMask } from './traffic-mask.ts';
 import { credentialField } from './secret-fields.ts';

@@ -1,7 +1,8 @@
 import * as z from 'zod';
 import { sizeSyntax } from '../../../lib/text/units.ts';
 import type { Path } from '../problems.ts';
-import { type Mask, shareSyntax } from './fields.ts';
+import type { Mask } from '../mask.ts';
+import { shareSyntax } from './fields.ts';
 import { planSchema } from './schema.ts';
 
 /** The part of JSON Schema (2020-12) that zod generates for the plan. */
