@@ -98,9 +98,10 @@ export async function checkCloudPlan(
   given: Provisions,
   regions: readonly string[],
   options: BaselineOptions | null,
+  history: 'temporary' | null = null,
 ): Promise<DeployedPlan> {
   const { displayName, files = {}, text } = loaded;
-  const { plan } = options === null ? loaded : await withBaseline(loaded, options, { history: null, regions });
+  const { plan } = options === null ? loaded : await withBaseline(loaded, options, { history, regions });
   const problems = [
     ...Object.keys(files).flatMap(fileProblem),
     ...secretsIn(plan).flatMap((name) => (given.planValues.includes(name) ? [] : [valueProblem(name)])),

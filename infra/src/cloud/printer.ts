@@ -11,18 +11,13 @@ export interface Printer {
   /** Prints the lines or, with `--json`, only the value. */
   readonly result: (value: object, lines: () => readonly string[]) => void;
   readonly paint: (colour: Color, text: string) => string;
-  /** Whether something written to stdout was lost, since the terminal or the pipe had closed. */
-  readonly hasLostOutput: () => boolean;
 }
 
 const codes: Readonly<Record<Color, number>> = { green: 32, yellow: 33, red: 31, dim: 2 };
 
 export function createPrinter(out: NodeJS.WriteStream, progress: NodeJS.WriteStream, json: boolean): Printer {
-  let hasLostOutput = false;
-  out.on('error', () => (hasLostOutput = true));
   return {
     json,
-    hasLostOutput: () => hasLostOutput,
     progress: (...line) => progress.write(`${withLevel(...line)}\n`),
     result: (value, lines) => out.write(json ? `${JSON.stringify(value, null, 2)}\n` : `${lines().join('\n')}\n`),
     paint: (colour, text) => (!json && wantsColor(out) ? `\x1b[${codes[colour]}m${text}\x1b[0m` : text),

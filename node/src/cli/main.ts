@@ -1,9 +1,10 @@
-import { closeSync } from 'node:fs';
+import { closeSync, fstatSync, writeFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { Command } from 'commander';
 import { visibleLines } from '../lib/escape/terminal.ts';
 import { exitCodes } from '../lib/exit-codes.ts';
 import { avoidExitDeadlock } from '../lib/process/exit-deadlock.ts';
+import { describeLimit } from '../lib/process/machine-limits.ts';
 import { sourceStack } from '../lib/process/source-stack.ts';
 import { withDefaultCommand } from './default-command.ts';
 import { addFlagHints } from './help/flag-hints.ts';
@@ -21,6 +22,16 @@ const readerHasGone = new Set<string | undefined>(['EPIPE', 'ECONNRESET', 'EIO',
  */
 function handleOutputErrors(): void {
   let problem: string | null = null;
+  // Node.js takes it for a success if a full disk accepts only the beginning of a write.
+  if (fstatSync(1).isFile())
+    process.stdout._write = (chunk: Buffer, _, done): void => {
+      try {
+        writeFileSync(1, chunk);
+      } catch (error) {
+        return done(error as Error);
+      }
+      done();
+    };
   process.stderr.on('error', () => undefined);
   process.stdout.on('error', ({ code, message }: NodeJS.ErrnoException) => {
     if (!readerHasGone.has(code)) problem ??= message;
@@ -56,6 +67,7 @@ avoidExitDeadlock();
 
 // Node.js prints the stack of an uncaught error after this.
 process.on('uncaughtExceptionMonitor', (thrown: unknown) => {
+  if (describeLimit(thrown) !== null) fail(thrown);
   if (thrown instanceof Error && thrown.stack !== undefined) Reflect.set(thrown, 'stack', sourceStack(thrown.stack));
 });
 

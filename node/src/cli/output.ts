@@ -3,6 +3,7 @@ import { type ErrorCode, TuttiError } from '../lib/errors.ts';
 import { visibleJson } from '../lib/escape/json.ts';
 import { visibleLines, visibleText } from '../lib/escape/terminal.ts';
 import { type ExitCode, exitCodes } from '../lib/exit-codes.ts';
+import { describeLimit } from '../lib/process/machine-limits.ts';
 import { sourceStack } from '../lib/process/source-stack.ts';
 import type { RunReport } from '../load/result/schema/report.ts';
 import { renderReport, type TextOptions } from '../report/text/render-report.ts';
@@ -31,7 +32,9 @@ export const exitCodeOfError: Partial<Record<ErrorCode, ExitCode>> = {
 export function fail(thrown: unknown): never {
   const error = TuttiError.from(thrown);
   const detail =
-    error.code === 'INTERNAL' && thrown instanceof Error ? sourceStack(thrown.stack ?? error.message) : error.message;
+    error.code === 'INTERNAL' && thrown instanceof Error
+      ? (describeLimit(thrown) ?? sourceStack(thrown.stack ?? error.message))
+      : error.message;
   const isAboutInput = error.code === 'PLAN_INVALID' || error.code === 'SETTINGS_INVALID';
   console.error(visibleLines(isAboutInput ? detail : `tutti: ${detail}`));
   process.exit(exitCodeOfError[error.code] ?? exitCodes.unexpected);

@@ -61,6 +61,14 @@ export function readCredentialsSettings(environment: Environment, flags: Flags =
   return read;
 }
 
+/** Reads only the limits of the history, for a command whose nodes have other settings. Throws SETTINGS_INVALID. */
+export function readHistoryLimits(environment: Environment): Pick<Settings, 'historyMaxRuns' | 'historyMaxMib'> {
+  const problems: string[] = [];
+  const read = readEach(['historyMaxRuns', 'historyMaxMib'], environment, {}, problems) as Settings;
+  if (problems.length > 0) throw invalid(problems);
+  return read;
+}
+
 /** Returns the variables in CLUSTER_SETTINGS_DIR that the environment does not set. Throws SETTINGS_INVALID. */
 export function readSettingsFolder(environment: Environment): Environment {
   const folder = environment[settings.settingsDirectory.env] ?? '';

@@ -268,7 +268,7 @@ export const settings = {
     'HISTORY_MAX_RUNS',
     wholeNumber(0, 1_000).default(100),
     '100',
-    'How many results the history keeps: in a node’s data directory, or for `tutti run` in your state folder. With 0, no result is added or deleted.',
+    'How many results the history keeps: in a node’s data directory, or in your state folder. With 0, no result is added or deleted.',
   ),
   historyMaxMib: setting(
     'HISTORY_MAX_MIB',

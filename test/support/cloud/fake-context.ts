@@ -114,7 +114,6 @@ export function fakeContext(parts: Parts = {}): FakeContext {
       progress: (...line) => void progress.push(withLevel(...line)),
       result: (value, lines) => void results.push({ value, lines: lines() }),
       paint: (_colour, text) => text,
-      hasLostOutput: () => false,
     },
     nowMs: () => nowMs,
     unixMs: () => Date.parse('2026-11-22T00:00:00Z') + nowMs,

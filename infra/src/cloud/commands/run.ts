@@ -1,4 +1,10 @@
-import { type CommandHost, filesOf, runOnce, type TemporaryCluster } from '../../../../node/src/for-infra/commands.ts';
+import {
+  type CommandHost,
+  historyOption,
+  runOnce,
+  runSaver,
+  type TemporaryCluster,
+} from '../../../../node/src/for-infra/commands.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { bucketOf } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, textsOf, requireConfirmation } from '../command.ts';
@@ -21,6 +27,7 @@ export const run: CloudCommand = {
   options: [
     ...stackFlags,
     ['--keep', 'leave the cluster up, also after Ctrl-C or a failure'],
+    historyOption,
     ['--yes', 'do not ask for confirmation'],
   ],
   needsStackFlags: true,
@@ -39,6 +46,7 @@ export const run: CloudCommand = {
     const { engine, own, printer } = context;
     if (own === null) throw CloudFailure.input('run needs --project and --regions');
     const isKept = options.keep === true;
+    const saver = runSaver(options.history !== false, printer.progress);
     const prepared = await prepareRun(context, own, plan, options);
     for (const line of describeRun(prepared, isKept)) printer.progress(line);
     const isLeftOver = own.record?.state === 'temporary';
@@ -46,7 +54,7 @@ export const run: CloudCommand = {
     await requireConfirmation(context, options, 'Create the stack and run the plan?');
     if (isLeftOver) {
       own.claim();
-      if (!(await cleanUp(context, () => false))) return exitCodes.unexpected;
+      if (!(await cleanUp(context, false))) return exitCodes.unexpected;
       context.signal.throwIfAborted();
     }
     const before = own.record;
@@ -71,9 +79,8 @@ export const run: CloudCommand = {
         const file = own.failureFile(new Date());
         return (await saveEvidence(context, { prepared, problem, since, file })) ? file : null;
       },
-      async remove(isReported) {
-        // A write to stdout reports its failure a moment later, so this is checked only after the stack is deleted.
-        if (!isKept) return cleanUp(context, () => isReported && (filesOf(out).length > 0 || !printer.hasLostOutput()));
+      async remove(result) {
+        if (!isKept) return cleanUp(context, result === 'saved');
         printer.progress(`stack ${own.name} stays up; to delete it: tutti cloud destroy --stack ${own.name}`);
         return true;
       },
@@ -83,15 +90,20 @@ export const run: CloudCommand = {
       say: printer.progress,
       pause: (ms, signal) => context.boundTo(signal).pause(ms),
     };
-    return runOnce(host, stack, prepared.deployed, { json: printer.json, verbose: options.verbose === true, out });
+    return runOnce(host, stack, prepared.deployed, {
+      json: printer.json,
+      verbose: options.verbose === true,
+      out,
+      saver,
+    });
   },
 };
 
 /**
- * Deletes the stack; an interrupt does not cancel this. Keeps the results bucket only if it holds a result that the
- * user has not received. Never rejects; resolves with false if something may be left that costs money.
+ * Deletes the stack; an interrupt does not cancel this. Keeps the results bucket only if it holds a result that is
+ * not saved on this machine. Never rejects; resolves with false if something may be left that costs money.
  */
-async function cleanUp(interruptible: CloudContext, isResultDelivered: () => boolean): Promise<boolean> {
+async function cleanUp(interruptible: CloudContext, isResultSaved: boolean): Promise<boolean> {
   const context = interruptible.boundTo(new AbortController().signal);
   const { own, printer, storage } = context;
   try {
@@ -102,7 +114,7 @@ async function cleanUp(interruptible: CloudContext, isResultDelivered: () => boo
       return tearDown(context, target);
     });
     const removeResults = async (bucket: string): Promise<boolean> => {
-      if (!isResultDelivered() && !(await storage.list(bucket)).every(isRecord)) return false;
+      if (!isResultSaved && !(await storage.list(bucket)).every(isRecord)) return false;
       await storage.removeBucket(bucket);
       own?.forgetResults();
       printer.progress(`  deleted Bucket ${bucket}`);

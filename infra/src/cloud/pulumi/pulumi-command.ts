@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { homedir } from 'node:os';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
 import type { PulumiCommand } from '@pulumi/pulumi/automation/index.js';
+import { withStreams } from '../../../../node/src/lib/process/machine-limits.ts';
 import { CloudFailure } from '../../failure.ts';
 import type { ProgressListener } from './engine.ts';
 
@@ -61,6 +62,7 @@ export function shielded({ command, version }: Pick<PulumiCommand, 'command' | '
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: true,
     });
+    withStreams(child, 'Pulumi');
     const output = { stdout: '', stderr: '' };
     for (const name of ['stdout', 'stderr'] as const)
       child[name].setEncoding('utf8').on('data', (text: string) => (output[name] += text));

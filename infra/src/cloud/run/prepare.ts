@@ -76,7 +76,7 @@ export async function prepareRun(
   const added = monitored === undefined ? {} : { monitoredProjects: [monitored] };
   const sources = { ...config, ...added, env: [...new Set([...config.env, ...Object.keys(loaded.credentials)])] };
   const values = await orInputFailure(() => readPlanValues(sources));
-  const deployed = await checkCloudPlan(loaded, provisionsOf(sources), config.regions, options);
+  const deployed = await checkCloudPlan(loaded, provisionsOf(sources), config.regions, options, 'temporary');
   const problems = planRefusals(deployed.plan, config, values);
   if (problems.length > 0) throw CloudFailure.input([...problems, 'nothing was created'].join('\n'));
   // A plan that ends only after a number of iterations is given the largest possible duration.

@@ -2,13 +2,14 @@ import { type ChildProcessByStdio, spawn, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { withStreams } from '../../../../node/src/lib/process/machine-limits.ts';
 import { CloudFailure } from '../../failure.ts';
 
 const isWindows = process.platform === 'win32';
 
 /**
  * Starts a command line of gcloud, out of the reach of the terminal's Ctrl-C, with only its error output connected. If gcloud is missing,
- * the process emits ENOENT. Throws as `forCmd` does.
+ * the process emits ENOENT. Throws as `forCmd` and `withStreams` do.
  */
 export function startGcloud([program, ...args]: readonly string[]): ChildProcessByStdio<null, null, Readable> {
   const stdio: ['ignore', 'ignore', 'pipe'] = ['ignore', 'ignore', 'pipe'];
@@ -17,7 +18,7 @@ export function startGcloud([program, ...args]: readonly string[]): ChildProcess
     const env = { ...process.env, NoDefaultCurrentDirectoryInExePath: '1' };
     return spawn('cmd.exe', ['/d', '/c', 'gcloud.cmd', ...forCmd(args)], { stdio, env, windowsHide: true });
   }
-  return spawn(program!, args, { stdio, detached: true });
+  return withStreams(spawn(program!, args, { stdio, detached: true }), 'gcloud');
 }
 
 /** Returns the arguments unchanged. Throws CloudFailure if cmd would interpret one, which no name of Google Cloud needs. */

@@ -26,6 +26,7 @@ import { printJson, printNote, textOptionsFor } from '../output.ts';
 import { loadPlanOrUrl } from '../plan/plan-file.ts';
 import { progressLine, type ProgressLine } from '../terminal/progress-line.ts';
 import { type BaselineOptions, withBaseline } from '../results/baseline-option.ts';
+import { deliver } from '../results/deliver.ts';
 import { runSearch } from './run-search.ts';
 import { clusterRunner, localRunner } from './runners.ts';
 import { systemClock, waitUntil } from '../../lib/clock.ts';
@@ -103,12 +104,15 @@ export async function capacity(file: string, options: CapacityOptions): Promise<
   const pause = (ms: number): Promise<boolean> => waitUntil(systemClock, systemClock.nowMs() + ms, signal);
   const result = await runSearch(loaded, limits, { run, pause, signal, newLine: () => (line = progressLine(options)) });
 
-  if (json) printJson(result, true);
-  else console.log(`\n${renderCapacityText(result, textOptionsFor(process.stdout))}`);
-  await forEachTarget(out, 'OUTPUT_FAILED', async (target, name) => {
-    await target.write(fileOf(result, name));
-    printNote(`result written to ${name}`);
-  });
+  const print = async (): Promise<void> => {
+    if (json) printJson(result, true);
+    else console.log(`\n${renderCapacityText(result, textOptionsFor(process.stdout))}`);
+    await forEachTarget(out, 'OUTPUT_FAILED', async (target, name) => {
+      await target.write(fileOf(result, name));
+      printNote(`result written to ${name}`);
+    });
+  };
+  await deliver(result, print, { out });
   process.exitCode = exitCodeOfOutcome[result.outcome];
 }
 

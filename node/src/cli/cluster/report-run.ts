@@ -3,7 +3,8 @@ import { exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
 import { exitCodeOf } from '../../load/judgement.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
-import { printNote, printReport, type ReportOptions } from '../output.ts';
+import { printNote, type ReportOptions } from '../output.ts';
+import { deliverReport } from '../results/deliver.ts';
 import { type ProgressLine, progressLine } from '../terminal/progress-line.ts';
 import type { ClusterClient } from './client.ts';
 import { type ClusterOptions, nodesOf } from './connect.ts';
@@ -25,7 +26,7 @@ export async function reportRun(
   const report = await followWithNotes(client, runId, options, cancellation).catch((thrown: unknown) =>
     reportAndThrow(client, thrown, options),
   );
-  await printReport(report, { plan: { client }, ...options });
+  await deliverReport(report, { plan: { client }, ...options });
   process.exitCode = report.run.ended === null ? exitCodes.stopped : exitCodeOf(report);
   for (const problem of await outputProblems(client, runId, cancellation?.signal)) printNote(`warning: ${problem}`);
   return report;

@@ -1,6 +1,7 @@
 import { TuttiError } from '../../lib/errors.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
-import { printNote, printReport, type ReportOptions } from '../output.ts';
+import { printNote, type ReportOptions } from '../output.ts';
+import { deliverReport, type Keeping } from '../results/deliver.ts';
 import type { RunClient } from './client.ts';
 
 /** A node that has restarted must first apply its log. */
@@ -31,8 +32,8 @@ export async function survivorResult(
 }
 
 /** Prints and writes the result of a command that is about to fail. Never rejects, so that the exit code stays. */
-export async function printBeforeFailure(report: RunReport, options: ReportOptions): Promise<void> {
-  await printReport(report, options).catch((thrown: unknown) => printNote(TuttiError.from(thrown).message));
+export async function printBeforeFailure(report: RunReport, options: ReportOptions & Keeping): Promise<void> {
+  await deliverReport(report, options).catch((thrown: unknown) => printNote(TuttiError.from(thrown).message));
   // The failure ends the process at once, which would cut off a long result in a pipe.
   await new Promise((resolve) => process.stdout.write('', resolve));
 }

@@ -3,6 +3,7 @@ import { parseDurationMs } from '../../lib/text/units.ts';
 import { addSummaryOptions } from '../output.ts';
 import { addPlanOptions } from '../plan/plan-overrides.ts';
 import { addBaselineOption } from '../results/baseline-option.ts';
+import { historyOption } from '../results/run-saver.ts';
 import { addRequestOptions } from '../url/request-options.ts';
 import type { KubeOptions } from './options.ts';
 
@@ -67,6 +68,7 @@ export function addKubeCommand(program: Command): void {
   addSummaryOptions(addRequestOptions(addPlanOptions(addBaselineOption(run))))
     .option('--json', 'print the result as JSON')
     .option('--quiet', 'show no progress of the run')
+    .option(...historyOption)
     .addHelpText('after', notes)
     .action(async (plan: string, options: KubeOptions) => (await import('./run.ts')).runOnKubernetes(plan, options));
   kube.command('pod', { hidden: true }).action(async () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { formatDurationMs } from '../../lib/text/units.ts';
 import { ClusterClient } from '../cluster/client.ts';
 import { openInBrowser } from '../open-in-browser.ts';
-import type { RemoteRun, TemporaryCluster } from '../temporary-cluster/cluster.ts';
+import type { RemoteRun, ResultState, TemporaryCluster } from '../temporary-cluster/cluster.ts';
 import { maskOf, writeMasked } from '../temporary-cluster/node-values.ts';
 import { mayBeSecret } from '../temporary-cluster/setting-kinds.ts';
 import { waitUntilFormed } from './forming.ts';
@@ -81,11 +81,19 @@ export class JobCluster implements TemporaryCluster {
     }
   }
 
-  async remove(): Promise<boolean> {
+  async remove(result: ResultState): Promise<boolean> {
     const { host, spec } = this.#request;
     const job = this.#job;
     this.#session?.tunnels.close();
     if (!job.isOwned) return true;
+    const when = new Date(job.deadlineMs).toISOString().replace(/\.\d+/, '');
+    const notDeleted = `NOT DELETED; Kubernetes deletes the Job at ${when}, or now with: ${job.deletionCommand()}`;
+    if (result === 'unsaved') {
+      host.say(
+        `only the pods have the result; to save it, free some disk space and repeat this command\n${notDeleted}`,
+      );
+      return false;
+    }
     try {
       host.say(`deleting Job ${spec.name} ...`);
       const isGone = await job.delete(host.interrupts.second);
@@ -94,10 +102,7 @@ export class JobCluster implements TemporaryCluster {
       );
       return true;
     } catch (thrown) {
-      const when = new Date(job.deadlineMs).toISOString().replace(/\.\d+/, '');
-      host.say(
-        `${(thrown as Error).message}\nNOT DELETED; Kubernetes deletes the Job at ${when}, or now with: ${job.deletionCommand()}`,
-      );
+      host.say(`${(thrown as Error).message}\n${notDeleted}`);
       return false;
     }
   }

@@ -2,6 +2,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { exitCodes } from '../../lib/exit-codes.ts';
+import { withStreams } from '../../lib/process/machine-limits.ts';
 import { CommandFailure } from '../temporary-cluster/cluster.ts';
 
 const isWindows = process.platform === 'win32';
@@ -69,7 +70,7 @@ export class Kubectl {
 
   /** Resolves with the output. */
   async run(args: readonly string[], { input, signal, timeoutMs = usualTimeoutMs }: CallOptions = {}): Promise<string> {
-    const child = spawn('kubectl', [...this.flags, ...args], { ...ownGroup, signal });
+    const child = withStreams(spawn('kubectl', [...this.flags, ...args], { ...ownGroup, signal }), 'kubectl');
     const timer = setTimeout(() => child.kill(), timeoutMs);
     // If kubectl ends before it has read its input, its own message says why.
     child.stdin.on('error', () => undefined).end(input === undefined ? '' : JSON.stringify(input));
@@ -110,6 +111,7 @@ export class Kubectl {
     const child: ChildProcessWithoutNullStreams = isWindows
       ? spawn('kubectl', args, ownGroup)
       : spawn('/bin/sh', ['-c', untilInputCloses, 'sh', ...args], ownGroup);
+    withStreams(child, 'kubectl');
     const timer = setTimeout(() => child.kill(), usualTimeoutMs);
     let errors = '';
     child.stderr.setEncoding('utf8').on('data', (chunk: string) => (errors = (errors + chunk).slice(-2_000)));

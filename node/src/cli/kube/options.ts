@@ -29,4 +29,5 @@ export interface KubeOptions extends PlanOverrides, BaselineOptions, OutputFlags
   readonly ttl: number;
   readonly dryRun?: true;
   readonly open?: true;
+  readonly history?: boolean;
 }

@@ -5,9 +5,10 @@ import { stringify } from 'yaml';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleLines } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
-import { checkOutputFiles, exitCodeOfError, printJson } from '../output.ts';
+import { checkOutputFiles, exitCodeOfError, printJson, printNote } from '../output.ts';
 import { loadPlanOrUrl } from '../plan/plan-file.ts';
 import { withBaseline } from '../results/baseline-option.ts';
+import { runSaver } from '../results/run-saver.ts';
 import { CommandFailure, type CommandHost, listenForInterrupts } from '../temporary-cluster/cluster.ts';
 import { packageFiles } from '../temporary-cluster/package-files.ts';
 import { runOnce } from '../temporary-cluster/run-once.ts';
@@ -24,7 +25,7 @@ const packTutti = (): Buffer => gzipSync(tarOf(packageFiles(fileURLToPath(new UR
 /** Implements `tutti kube run`, and sets the exit code. Rejects with a TuttiError if the plan or a flag is invalid. */
 export async function runOnKubernetes(file: string, options: KubeOptions): Promise<void> {
   const given = await loadPlanOrUrl(file, options);
-  const loaded = await withBaseline(given, options, { history: null });
+  const loaded = await withBaseline(given, options, { history: 'temporary' });
   const spec = jobSpecOf(loaded, options, given.credentials);
   if (options.dryRun) {
     const items = previewOf(spec, packTutti(), options.namespace);
@@ -33,6 +34,7 @@ export async function runOnKubernetes(file: string, options: KubeOptions): Promi
     return console.log(items.map((item) => stringify(item, style).trimEnd()).join('\n---\n'));
   }
   await checkOutputFiles(options.out);
+  const saver = runSaver(options.history !== false, printNote);
   const interrupts = listenForInterrupts();
   const say = (line: string): void => console.error(visibleLines(line));
   const host: CommandHost = { interrupts, say, pause: (ms, signal) => delay(ms, undefined, { signal }) };
@@ -48,7 +50,7 @@ export async function runOnKubernetes(file: string, options: KubeOptions): Promi
     const cluster = new JobCluster({ host, kubectl, spec: granted, loaded, options, packTutti });
     // `runOnce` prints a failure itself, before it deletes the Job.
     isFailurePrinted = true;
-    process.exitCode = await runOnce(host, cluster, loaded, options);
+    process.exitCode = await runOnce(host, cluster, loaded, { ...options, saver });
   } catch (thrown) {
     if (interrupts.first.aborted) process.exit(exitCodes.interrupted);
     if (isFailurePrinted && thrown instanceof TuttiError && thrown.code !== 'INTERNAL')

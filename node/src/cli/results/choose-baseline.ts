@@ -15,17 +15,12 @@ import {
 import { exitCodeOf } from '../../load/judgement.ts';
 import type { Baseline, Plan } from '../../load/plan/plan.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
-import type { ConnectionOptions } from '../cluster/connect.ts';
 import { printNote } from '../output.ts';
 import { openResult } from './open-result.ts';
-import { type ResultSet, resultSetNamed } from './result-sets.ts';
+import { type Keeper, type ResultSet, resultSetNamed } from './result-sets.ts';
 
 /** What only the command knows of the run that it is going to start. */
-export interface BaselineUse {
-  /** Which history keeps the results of the command. Null if none does. */
-  readonly history: 'machine' | 'cluster' | null;
-  /** Says how to reach a cluster whose run may be named by its id. */
-  readonly connection?: ConnectionOptions;
+export interface BaselineUse extends Keeper {
   /** The regions that will send the load, if they are known. */
   readonly regions?: readonly string[];
   /** Whether the command varies the load on purpose. */

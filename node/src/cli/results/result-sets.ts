@@ -6,6 +6,7 @@ import type { RunList } from '../../load/comparisons.ts';
 import { shortName } from '../../load/plan/limits.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
+import { standaloneNode } from '../../load/running.ts';
 import { unreadableResult } from '../../load/saved-results.ts';
 import { clientOf, type ConnectionOptions } from '../cluster/connect.ts';
 import { clusterResult, clusterRuns } from './cluster-runs.ts';
@@ -23,8 +24,10 @@ export interface ResultSet {
 
 const maxOtherRuns = 20;
 
-interface Keeper {
-  readonly history: 'machine' | 'cluster' | null;
+export interface Keeper {
+  /** Which history keeps the results of the command, or null. Those of a `temporary` cluster are on this machine too. */
+  readonly history: 'machine' | 'temporary' | 'cluster' | null;
+  /** Says how to reach a cluster whose run may be named by its id. */
   readonly connection?: ConnectionOptions;
 }
 
@@ -99,9 +102,15 @@ async function historySet({ metadata, profile }: Plan, { history, connection = {
   // The newest runs tell whether a plan without any has been renamed.
   const keys = (ofPlan.length > 0 ? ofPlan : runs.slice(0, maxOtherRuns)).map(({ key }) => key);
   const open = (key: string): Promise<RunReport> => (client ? clusterResult(client, key) : own.open(key));
+  const set = setOf(`the history of ${client ? 'the cluster' : 'this machine'}`, keys, open, problems);
   return {
-    ...setOf(`the history of ${client ? 'the cluster' : 'this machine'}`, keys, open, problems),
+    ...set,
     isHistory: true,
+    // A trial in the cloud must not become the baseline of a laptop, nor the other way round.
+    async *newestFirst() {
+      for await (const report of set.newestFirst())
+        if (client || (report.nodes[0]?.node === standaloneNode) === (history === 'machine')) yield report;
+    },
   };
 }
 

@@ -10,7 +10,7 @@ import { regionsNamedIn } from '../../load/plan/schedules.ts';
 import type { RunControls } from '../../load/running.ts';
 import type { LocalPlan } from '../../server/standalone/local-runs.ts';
 import { readingToken, readSettings } from '../../settings/read.ts';
-import { addSummaryOptions, checkOutputFiles, type OutputFlags, printNote, printReport } from '../output.ts';
+import { addSummaryOptions, checkOutputFiles, type OutputFlags, printNote } from '../output.ts';
 import { urlExamples } from '../help/overview.ts';
 import { addPassEnvOption, localSecretReader, type PassEnvOptions, readPassedEnv } from '../plan/pass-env.ts';
 import type { ValidateOptions } from '../plan/validate.ts';
@@ -28,7 +28,8 @@ import {
   withBaseline,
 } from '../results/baseline-option.ts';
 import { addFromEnvOption, addRequestOptions, type RequestOptions } from '../url/request-options.ts';
-import { RunSaver } from './run-saver.ts';
+import { deliverReport } from '../results/deliver.ts';
+import { historyOption, type RunSaver, runSaver } from '../results/run-saver.ts';
 
 interface RunOptions extends PlanOverrides, PassEnvOptions, BaselineOptions, OutputFlags, RequestOptions {
   readonly generators?: string;
@@ -84,7 +85,7 @@ export function addRunCommands(program: Command): void {
     .option('--json', 'print the result as JSON')
     .option('--quiet', 'show no progress')
     .option('--open', 'show the run on a page in the browser, and keep serving that page until Ctrl-C')
-    .option('--no-history', 'do not keep the result for tutti runs [HISTORY_MAX_RUNS=0]')
+    .option(...historyOption)
     .addHelpText('after', notes)
     .action(run);
   addBaselineOption(addSummaryOptions(runCommand));
@@ -163,7 +164,8 @@ async function run(file: string | undefined, options: RunOptions, command: Comma
     giveUp: () => {
       line?.end();
       if (line !== null) printNote('stopped immediately: the result is discarded, and no file is written');
-      else if (isWriting) printNote('stopped immediately: the remaining files of --out are not written');
+      else if (isWriting)
+        printNote('stopped immediately: the result may be missing from the files of --out and from the history');
       if (saver?.savedId) printNote(`the history has the run up to its last save: tutti report ${saver.savedId}`);
       process.exit(exitCodes.stopped);
     },
@@ -177,7 +179,7 @@ async function run(file: string | undefined, options: RunOptions, command: Comma
     if (regions !== '')
       printNote(`this machine sends the parts of all regions (${visibleText(regions)}); only a cluster divides them`);
     const shown = (line = progressLine(options));
-    const saving = (saver = options.history && settings.historyMaxRuns > 0 ? new RunSaver(settings, warn) : null);
+    const saving = (saver = runSaver(options.history, warn));
     let controls: RunControls | undefined;
     const report = await runStandalone({
       ...settings,
@@ -207,13 +209,8 @@ async function run(file: string | undefined, options: RunOptions, command: Comma
       });
     isWriting = true;
     const forTerminal = controls?.reportForTerminal();
-    try {
-      await printReport(report, { ...options, plan: { text }, forTerminal });
-    } finally {
-      isWriting = false;
-      // Save to the history last, so that the files of --out get the disk space first.
-      await saving?.end(report);
-    }
+    const delivered = deliverReport(report, { ...options, plan: { text }, forTerminal, saver: saving });
+    await delivered.finally(() => (isWriting = false));
     if (file === undefined || isUrl(file)) adviseWithoutPlan(report);
     await adviseAcceptance(report);
     process.exitCode = exitCodeOf(report);

@@ -16,8 +16,14 @@ export interface TemporaryCluster {
   /** Saves the logs of the nodes, and returns the file, or null if there is none. Never rejects. */
   saveLogs(problem: string): Promise<string | null>;
   /** Deletes the cluster, also after an interrupt. Never rejects; resolves with false if something may be left. */
-  remove(isReported: boolean): Promise<boolean>;
+  remove(result: ResultState): Promise<boolean>;
 }
+
+/**
+ * What has become of the result. If it is `unsaved`, no file has it, so the cluster's copy must stay. If it is `missing`,
+ * the final result has not come, or not reached every file of `--out`.
+ */
+export type ResultState = 'saved' | 'unsaved' | 'missing';
 
 /** The run on a temporary cluster. */
 export interface RemoteRun {

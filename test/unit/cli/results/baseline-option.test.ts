@@ -188,6 +188,14 @@ it('the history has a baseline for each target, and a new target is compared wit
   expect((await run(300, { baseline: 'recent', name: 'other', host: 'c.example' })).notes).toContain('NOT COMPARED');
 });
 
+it('a run of this machine is not compared with that of a temporary cluster', async () => {
+  const { report } = await run(100, { baseline: 'recent' });
+  const nodes = report.nodes.map((each) => ({ ...each, node: 'pod-0' }));
+  const ofPods = { ...report, nodes, run: { ...report.run, id: 'run-77' } };
+  await ownHistory({ historyMaxRuns: 100, historyMaxMib: 100 }).keep('run-77', Date.UTC(2027, 0, 1, 12), () => ofPods);
+  expect((await run(100, { baseline: 'recent' })).baseline).toEqual(['run-1']);
+});
+
 describe('one result', () => {
   it('gives its limits even if it has failed them itself', async () => {
     await run(100);

@@ -39,6 +39,7 @@ export function useFakeProject(): void {
   beforeEach(async () => {
     folder = join(mkdtempSync(join(tmpdir(), 'tutti-cloud-')), 'cloud');
     mkdirSync(folder);
+    vi.stubEnv('XDG_STATE_HOME', join(folder, '..'));
     own = new OwnStack(folder, 'dev');
     replaceStorage();
     nodes = await FakeNodes.start(Object.fromEntries(stackOutputs.nodes.map(({ id, instance }) => [instance, id])));
@@ -95,6 +96,6 @@ export function start(
   const pause = (): Promise<void> => Promise.resolve(storage.objects.size > 0 ? putResult() : undefined);
   const secrets = { read: () => Promise.resolve('the-token\n') };
   const fake = fakeContext({ own, storage, tunnels: nodes.tunnels, secrets, pause, logging: logsOf({}), ...parts });
-  const context = { ...fake.context, printer: { ...fake.context.printer, json: true } };
+  const context = { ...fake.context, printer: { ...fake.context.printer, json: options.json !== false } };
   return { ...fake, code: run.run(context, [plan], { ...flags, ...options }) };
 }

@@ -6,6 +6,7 @@ import { parse } from 'yaml';
 import type { Engine } from '../../../../infra/src/cloud/pulumi/engine.ts';
 import type { CloudFailure } from '../../../../infra/src/failure.ts';
 import type { Compute } from '../../../../infra/src/google/compute.ts';
+import { ownHistory } from '../../../../node/src/cli/results/own-history.ts';
 import { issueCertificate, makeAuthority } from '../../../../node/src/lib/net/certificates.ts';
 import { definitionOf } from '../../../../infra/src/cloud/stacks/flags.ts';
 import { leftoverWarnings, ownStacksIn } from '../../../../infra/src/cloud/stacks/own-stacks.ts';
@@ -36,6 +37,8 @@ function savedLogs(): readonly string[] {
   const failures = join(folder, '../cloud-failures');
   return existsSync(failures) ? readdirSync(failures).map((name) => join(failures, name)) : [];
 }
+
+const runsInHistory = async (): Promise<readonly string[]> => (await ownHistory().list()).runs.map(({ id }) => id);
 
 /** The user presses Ctrl-C at the first pause. */
 function interruptedDuringRun(): Parts {
@@ -118,6 +121,13 @@ describe('run', () => {
     const [[, object, json], [, , uploaded, , , metadata]] = write.mock.calls as unknown as [string[], unknown[]];
     expect(JSON.parse(json!)).toMatchObject({ kind: 'compared', limits: [{ limit: report.totals.requests + 100 }] });
     expect([uploaded, metadata]).toEqual([text, { tutti: JSON.stringify({ baselineObject: object }) }]);
+  });
+
+  it('finds its earlier run with --baseline recent', async () => {
+    writeFileSync(planFile, `${planText}thresholds: [{ metric: requests, expect: count > baseline + 100 }]\n`);
+    const earlier = { ...report, run: { ...report.run, planName: null, planFile: 'plan.yaml' } };
+    await start({ pause: () => Promise.resolve(putResult(earlier)) }).code;
+    await expect(start({}, { baseline: 'recent' }).code).rejects.toThrow('this run cannot be compared');
   });
 
   it('creates nothing for a plan with code, unless it can pass --allow-code on', async () => {
@@ -282,13 +292,43 @@ describe('run', () => {
     expect(progress.at(-1)).toContain('the results are kept in gs://my-results');
   });
 
-  it('keeps the results if the terminal has closed and no file has them', async () => {
-    const printer = { ...fakeContext().context.printer, hasLostOutput: () => true };
-    await start({ printer }).code;
-    expect(await storage.list('my-results', '2026')).toHaveLength(1);
+  it('has the result in the history before it deletes the stack', async () => {
+    let atDeletion: readonly string[] = [];
+    const destroy = async (): Promise<object> => ((atDeletion = await runsInHistory()), {});
+    expect(await start({ engine: { destroy: destroy as never } }).code).toBe(0);
+    expect([atDeletion, await storage.list('my-results')]).toEqual([[report.run.id], []]);
+  });
+
+  it.each([
+    ['--no-history', { history: false }, ''],
+    ['HISTORY_MAX_RUNS=0', {}, '0'],
+  ])('saves the result in a temporary file with %s, unless --out or --json has it', async (_, options, maxRuns) => {
+    vi.stubEnv('HISTORY_MAX_RUNS', maxRuns);
+    vi.stubEnv('TMPDIR', folder);
+    await start({}, { ...options, out: [join(folder, 'result.json')] }).code;
     replaceStorage();
-    await start({ printer }, { out: [join(folder, 'result.json')] }).code;
-    expect(await storage.list('my-results')).toEqual([]);
+    await start({}, options).code;
+    replaceStorage();
+    await start({}, { ...options, json: false }).code;
+    const saved = readdirSync(folder).filter((name) => name.startsWith('tutti-result-'));
+    expect(saved.map((name) => JSON.parse(readFileSync(join(folder, name), 'utf8')) as unknown)).toMatchObject([
+      { run: { submission } },
+    ]);
+    expect(await runsInHistory()).toEqual([]);
+  });
+
+  it('keeps the bucket if no disk takes the result', async () => {
+    for (const name of ['XDG_STATE_HOME', 'TMPDIR']) vi.stubEnv(name, planFile);
+    const { code, done, progress } = start();
+    await code;
+    expect([done, (await storage.list('my-results', '2026')).length]).toEqual([['up', 'destroy'], 1]);
+    expect(progress.at(-1)).toContain('the results are kept in gs://my-results');
+  });
+
+  it('creates nothing if a limit of the history is invalid', async () => {
+    vi.stubEnv('HISTORY_MAX_MIB', 'many');
+    await expect(start().code).rejects.toThrow('HISTORY_MAX_MIB');
+    expect(own.record).toBeNull();
   });
 
   it('waits for a setup and a teardown that take nine minutes each', async () => {

@@ -1,11 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import { constants, type Stats } from 'node:fs';
-import { access, appendFile, lstat, open, readFile, readlink, realpath, rm, stat } from 'node:fs/promises';
+import { constants, existsSync, type Stats } from 'node:fs';
+import { access, appendFile, lstat, open, readFile, readlink, realpath, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { formatOfName } from '../../../report/formats.ts';
 import { maxResultBytes } from '../../../load/saved-results.ts';
 import { isReport } from '../../../report/render.ts';
 import { isNullOnWindows, type Target, TargetProblem } from './target.ts';
+import { describeLimit } from '../../../lib/process/machine-limits.ts';
 import { replaceFileAsync } from '../../../lib/files/replace-file.ts';
 
 const standardStreams: ReadonlyMap<string, NodeJS.WriteStream> = new Map<string, NodeJS.WriteStream>([
@@ -28,7 +29,9 @@ export function fileTarget(name: string): Target {
   const isDevice = name.startsWith('/dev/') && !name.startsWith('/dev/shm/');
   const explained = (thrown: unknown): never => {
     const code = codeOf(thrown);
-    throw code === undefined ? thrown : TargetProblem.cannotWrite(name, reasons[code] ?? code, thrown);
+    throw code === undefined
+      ? thrown
+      : TargetProblem.cannotWrite(name, reasons[code] ?? describeLimit(thrown) ?? code, thrown);
   };
   return {
     format: isDevice ? 'json' : formatOfName(name),
@@ -68,7 +71,26 @@ async function check(name: string, isDevice: boolean): Promise<void> {
   }
   await (await open(name, 'a')).close();
   if (found === null) await rm(await realpath(name));
+  if (!isDevice && found?.isFile() !== false) await checkSpace(await draftBeside(await withoutLinks(name)));
 }
+
+/** About the size of a small report. */
+const probeBytes = 64 * 1024;
+
+/** Writes a file, because the free space that a disk reports leaves out quotas, and may be 0 for a mounted bucket. */
+async function checkSpace(probe: string): Promise<void> {
+  try {
+    await writeFile(probe, randomBytes(probeBytes), { flush: true });
+    await rm(probe);
+  } catch (error) {
+    if (existsSync(probe)) await rm(probe);
+    // Other errors say nothing about a file that can be overwritten in place.
+    if (codeOf(error) === 'ENOSPC' || codeOf(error) === 'EDQUOT') throw error;
+  }
+}
+
+const draftBeside = async (file: string): Promise<string> =>
+  join(await realpath(dirname(file)), `.tutti-${randomBytes(6).toString('hex')}.tmp`);
 
 /** Errors after which a file can be overwritten but not replaced, as in a read-only directory or a bind mount. */
 const notReplaceable = new Set<string | undefined>(['EACCES', 'EPERM', 'EBUSY', 'EROFS', 'ENOTSUP', 'ENOSYS']);
@@ -78,8 +100,7 @@ async function write(name: string, text: string): Promise<void> {
   if (found !== null && !found.isFile()) return appendFile(name, text);
   const file = await withoutLinks(name);
   try {
-    const draft = join(await realpath(dirname(file)), `.tutti-${randomBytes(6).toString('hex')}.tmp`);
-    await replaceFileAsync(file, text, { draft, like: found });
+    await replaceFileAsync(file, text, { draft: await draftBeside(file), like: found });
   } catch (error) {
     if (found === null || !notReplaceable.has(codeOf(error))) throw error;
     await overwrite(file, Buffer.from(text), found.size);

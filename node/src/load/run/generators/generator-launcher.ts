@@ -33,7 +33,7 @@ export class GeneratorLauncher {
     for (let started = 0; started < count; started++) this.#spares.push(this.#start());
   }
 
-  /** Returns a spare process, or else a new one. If it cannot start, `onExit` says why. */
+  /** Returns a spare process, or else a new one. Fails as the constructor of `GeneratorProcess` does. */
   launch(events: GeneratorProcessEvents): GeneratorProcess {
     this.#spares = this.#spares.filter((spare) => spare.isAlive);
     const child = this.#spares.shift() ?? this.#start();

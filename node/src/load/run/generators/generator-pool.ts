@@ -1,4 +1,5 @@
 import { ownContainer } from '../../../lib/process/container.ts';
+import { describeLimit } from '../../../lib/process/machine-limits.ts';
 import { sourceStack } from '../../../lib/process/source-stack.ts';
 import { withDetail } from '../../../lib/text/with-detail.ts';
 import type { FromGenerator, ToGenerator } from '../../generator/messages.ts';
@@ -179,7 +180,8 @@ class GeneratorPool implements Generators {
     try {
       if (this.#preparation.isWaiting) this.#spawn(index);
     } catch (thrown) {
-      this.#preparation.settle({ ok: false, step: 'spawn generators', message: (thrown as Error).message });
+      const message = describeLimit(thrown) ?? (thrown as Error).message;
+      this.#preparation.settle({ ok: false, step: 'spawn generators', message });
     }
     if (this.#preparation.isWaiting && index + 1 < count) clock.at(clock.nowMs(), () => this.#spawnFrom(index + 1));
     else this.#launcher.closeSpares();

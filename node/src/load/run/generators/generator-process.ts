@@ -2,6 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { FromGenerator, ToGenerator } from '../../generator/messages.ts';
 import type { Log } from '../../../lib/log.ts';
+import { withStreams } from '../../../lib/process/machine-limits.ts';
 import { generatorEnvironment } from './generator-environment.ts';
 
 /** A failing generator may write endlessly, but the first lines show the cause. */
@@ -31,13 +32,15 @@ export class GeneratorProcess {
   #isGone = false;
   #events: GeneratorProcessEvents | null = null;
 
+  /** Throws EMFILE. Any other failure to start is reported to `onExit`. */
   constructor(command: readonly string[], code: Buffer, log: Log) {
-    this.#child = spawn(command[0]!, command.slice(1), {
+    const child = spawn(command[0]!, command.slice(1), {
       // Without code, use no pipe: the generator would wait for it to close while this process is busy loading modules.
       stdio: [code.length === 0 ? 'ignore' : 'pipe', 'ignore', 'pipe', 'ipc'],
       serialization: 'advanced',
       env: generatorEnvironment(process.env),
     });
+    this.#child = withStreams(child, 'all generators');
     // If a generator ends before it has read everything, 'exit' reports it.
     this.#child.stdin?.on('error', () => undefined).end(code);
     this.#gone = new Promise((resolve) => {
