@@ -113,3 +113,22 @@ it('too few open files for the generators give the remedy, and no stack', async 
   expect([code, requests]).toEqual([1, 0]);
   expect(stderr).toMatch(/^tutti: [^\n]*ulimit -n[^\n]*\n$/);
 });
+
+it('too few open files for kubectl, gcloud and Pulumi are named as such', async () => {
+  writeFileSync(
+    at('start.mjs'),
+    `import { openSync } from 'node:fs';
+    const { Kubectl } = await import('${process.cwd()}/node/src/cli/kube/kubectl.ts');
+    const { startGcloud } = await import('${process.cwd()}/infra/src/cloud/tunnel/gcloud-process.ts');
+    const { shielded } = await import('${process.cwd()}/infra/src/cloud/pulumi/pulumi-command.ts');
+    console.log('loaded');
+    process.env.PATH = '';
+    try { for (let count = 0; count < 500; count++) openSync('/dev/null'); } catch {}
+    const [kubectl, pulumi] = [new Kubectl(null, ''), shielded({ command: 'no-pulumi' })];
+    for (const start of [() => kubectl.run([]), () => kubectl.forward('pod', 1), () => startGcloud(['gcloud']), () => pulumi.run([])])
+      try { await start(); } catch (error) { console.log(error.message); }`,
+  );
+  const { code, stdout } = await shell(`ulimit -n 500 && exec ${process.execPath} $F/start.mjs`);
+  const said = ['kubectl', 'kubectl', 'gcloud', 'Pulumi'].map((name) => `cannot start ${name}: too many open files\n`);
+  expect([code, stdout]).toEqual([0, `loaded\n${said.join('')}`]);
+});
