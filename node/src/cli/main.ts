@@ -22,8 +22,8 @@ const readerHasGone = new Set<string | undefined>(['EPIPE', 'ECONNRESET', 'EIO',
  */
 function handleOutputErrors(): void {
   let problem: string | null = null;
-  // Node.js takes it for a success if a full disk accepts only the beginning of a write.
-  if (fstatSync(1).isFile())
+  // Node.js takes it for a success if a full disk accepts only the beginning of a write. Windows cannot stat every output.
+  if (process.platform !== 'win32' && fstatSync(1).isFile())
     process.stdout._write = (chunk: Buffer, _, done): void => {
       try {
         writeFileSync(1, chunk);
