@@ -213,6 +213,8 @@ services:
       # The nodes share this name, so that `tutti submit` in this container reaches one of them.
       API_HOST_NAMES: nodes
       TUTTI_NODES: http://nodes:8080
+      # The network of these containers stays on this machine, so it may carry an API token.
+      TUTTI_TRUST_NETWORK: 'true'
     volumes: ['${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock', 'hosts:/hosts', *plans, *secrets]
     ports: ['127.0.0.1:${API_SERVER_PORT:-7070}:7070']
     # It stops the nodes first.

@@ -62,6 +62,7 @@ jobs:
         id: plan
         env:
           TUTTI_NODES: ${{ vars.TUTTI_NODES }}
+          TUTTI_TRUST_NETWORK: ${{ vars.TUTTI_TRUST_NETWORK }}
           API_AUTH_TOKEN: ${{ secrets.API_AUTH_TOKEN }}
           # List the variables that the plan reads, and set them:
           # PLAN_ENV: SHOP_TOKEN

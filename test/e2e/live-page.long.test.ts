@@ -55,7 +55,7 @@ it(
   async (context) => {
     const { page, faults } = await openTab(context);
     const target = await startTarget(context);
-    const cluster = await TestCluster.prepare(3);
+    const cluster = await TestCluster.prepare(3, [], token);
     context.onTestFinished(() => cluster.stop(), browserTimeoutMs);
     for (const { id } of cluster.members)
       cluster.startNode(id, { region: id === 'a' ? 'east' : 'west' }, { API_AUTH_TOKEN: token });
@@ -68,13 +68,7 @@ it(
     const first = await cluster.leader();
     await page.goto(`http://${cluster.member(first).api}/`);
 
-    // An invalid plan, with a wrong token first.
-    const editor = page.getByRole('textbox', { name: 'Plan' });
-    await editor.waitFor();
-    await dropFiles(page, { 'plan.yaml': clusterPlan(target.url, 'many'), 'users.csv': 'name\nfrom-file\n' });
-    await button(page, 'Remove users.csv').waitFor();
-    expect(await page.getByRole('dialog').count()).toBe(0);
-    await press(button(page, 'Check'));
+    // The page shows nothing without the token, or with a wrong one.
     const tokenField = page.getByRole('dialog').getByRole('textbox');
     await tokenField.fill('wrong');
     await page.keyboard.press('Enter');
@@ -82,6 +76,13 @@ it(
     expect(await accessibilityProblems(page)).toEqual([]);
     await tokenField.fill(token);
     await page.keyboard.press('Enter');
+
+    // An invalid plan.
+    const editor = page.getByRole('textbox', { name: 'Plan' });
+    await editor.waitFor();
+    await dropFiles(page, { 'plan.yaml': clusterPlan(target.url, 'many'), 'users.csv': 'name\nfrom-file\n' });
+    await button(page, 'Remove users.csv').waitFor();
+    await press(button(page, 'Check'));
     await page.getByText('The plan has 1 problem').waitFor();
     expect(await page.locator('.mark[data-line="4"]').textContent()).toContain('load.target: expected 0, or a number');
     expect(await accessibilityProblems(page)).toEqual([]);
@@ -160,7 +161,6 @@ it(
     await cluster.runReaches('finished');
     await button(page, 'New run').waitFor();
     const report = JSON.parse(await download(page, 'JSON')) as RunReport;
-    // Only a request with the token gets the plan.
     expect(await download(page, 'HTML')).toContain('dataFile');
     expect(report.run.ended).toBe('stopped');
     const listed = (await events.getByRole('listitem').allTextContents()).join('\n');

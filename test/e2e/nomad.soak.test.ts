@@ -62,11 +62,12 @@ it("the manual upgrades Nomad's job, whose plan in Consul does not run again", {
           '$&GENERATORS = "1"\nCLUSTER_CONFIG_TIMEOUT_SECS = "120"\nCONSUL_CONFIG_WATCH = "true"\n',
         ),
     );
-  const get = async <Answer>(url: string): Promise<Answer> =>
-    JSON.parse(await nomad.shell(`curl --silent --show-error --fail --noproxy '*' ${url}`)) as Answer;
+  const get = async <Answer>(request: string): Promise<Answer> =>
+    JSON.parse(await nomad.shell(`curl --silent --show-error --fail --noproxy '*' ${request}`)) as Answer;
   const deployment: Deployment = {
     size: 3,
-    get: (path) => get(`http://${clients.a}:8080${path}`),
+    get: (path) =>
+      get(`--oauth2-bearer "$(nomad var get -item=api_token nomad/jobs/tutti)" http://${clients.a}:8080${path}`),
     until: (what, check) => waitFor(what, 240_000, check),
     submit(duration) {
       writeFileSync(join(folder, 'plan.yaml'), planFor(shop, duration));

@@ -60,20 +60,20 @@ thresholds: [{ metric: requests, expect: count > 1000 }]
   expect([failed.code, failed.stdout.trim()]).toEqual([0, '1']);
 });
 
-it('tutti result includes the plan if it has the token, and says why otherwise', async () => {
+it('tutti result needs the token, and then includes the plan', async () => {
   const plan = { runId: 'r-1', text: 'config: { baseUrl: https://internal.example }' };
   const api = await start(
     fakeBackend({ runs: { report: () => Promise.resolve(eventfulReport()) }, plan }),
     'the-right-token',
   );
   const node = `http://127.0.0.1:${api.address.port}`;
-  const page = async (from: string, environment = {}): Promise<string> => {
-    const ended = await tutti(['result', '--node', from, '--patience', '120', '--out', at('r.html')], environment);
-    expect(ended).toMatchObject({ code: 0 });
-    return read('r.html');
-  };
-  expect(await page(node, { API_AUTH_TOKEN: 'the-right-token' })).toContain('internal.example');
-  expect(await page(node)).toContain('The plan is not included: the cluster shows it only with its API token');
+  const args = ['result', '--node', node, '--patience', '120', '--out', at('r.html')];
+  expect(await tutti(args)).toMatchObject({
+    code: 104,
+    stderr: expect.stringContaining('set API_AUTH_TOKEN') as string,
+  });
+  expect(await tutti(args, { API_AUTH_TOKEN: 'the-right-token' })).toMatchObject({ code: 0 });
+  expect(read('r.html')).toContain('internal.example');
 });
 
 it('a report that does not fit leaves the earlier one whole, and the others are written', async () => {

@@ -45,9 +45,11 @@ describe('tutti run --open', () => {
       body,
       headers: { 'content-type': type, authorization: `Bearer ${bearer}` },
     });
+  const get = (path: string): Promise<Response> =>
+    fetch(origin + path, { headers: { authorization: `Bearer ${token}` } });
   const until = (what: string, isReached: (run: LiveRun) => boolean): Promise<LiveRun> =>
     waitFor(what, 120_000, async () => {
-      const { run } = (await (await fetch(`${origin}/live`)).json()) as LiveView;
+      const { run } = (await (await get('/live')).json()) as LiveView;
       return run !== null && isReached(run) && run;
     });
   const plan = (): string => `
@@ -77,7 +79,7 @@ scenarios: [{ name: two, steps: [{ request: { method: GET, path: /a } }, { reque
 
   it('gives the plan only to a page that has the token, and refuses a plan that cannot work', async () => {
     expect((await fetch(`${origin}/plan/text`)).status).toBe(401);
-    const own = await fetch(`${origin}/plan/text`, { headers: { authorization: `Bearer ${token}` } });
+    const own = await get('/plan/text');
     expect(await own.json()).toMatchObject({ plan: expect.stringContaining(targetUrl) as string });
     const checked = await post('/validate', plan().replace('path: /a', 'path: /$iteration'), 'application/yaml');
     expect([checked.status, await checked.text()]).toEqual([400, expect.stringContaining('$iteration')]);
@@ -92,7 +94,7 @@ scenarios: [{ name: two, steps: [{ request: { method: GET, path: /a } }, { reque
     await until('a second of it', ({ progress }) => (progress.recent?.toMs ?? 0) > fromMs + 1_000);
     expect((await post('/stop', JSON.stringify({ run_id: runId }))).status).toBe(200);
     await command.says('the page stays');
-    const { books, events, run, timeline, totals } = (await (await fetch(`${origin}/result`)).json()) as RunReport;
+    const { books, events, run, timeline, totals } = (await (await get('/result')).json()) as RunReport;
     expect(books.balanced).toBe(true);
     expect(Math.abs(books.planned! - (10 * fromMs + 30 * (run.durationMs - fromMs)) / 1_000)).toBeLessThan(2);
     expect(events!.map(({ kind }) => kind)).toEqual(['loadChanged', 'stopped']);
@@ -102,10 +104,10 @@ scenarios: [{ name: two, steps: [{ request: { method: GET, path: /a } }, { reque
   it('runs another plan from the page, and ends at Ctrl-C after printing its result', { tags: 'long' }, async () => {
     const { run_id: runId } = (await (await post('/config', plan(), 'application/yaml')).json()) as { run_id: string };
     await until('its end', ({ progress }) => progress.runId === runId && progress.state === 'finished');
-    const report = (await (await fetch(`${origin}/result`)).json()) as RunReport;
+    const report = (await (await get('/result')).json()) as RunReport;
     for (const { requests, timeline } of report.scenarios[0]!.steps)
       expect(timeline!.reduce((sum, period) => sum + period.requests, 0)).toBe(requests);
-    const download = await fetch(`${origin}/result.html`, { headers: { authorization: `Bearer ${token}` } });
+    const download = await get('/result.html');
     expect(await download.text()).toContain('path: /b');
     command.signalGroup('SIGINT');
     expectEndedAsJudged(await command.closed, report);
@@ -136,7 +138,7 @@ it('compares each run from the page, and accepts only the first', { tags: 'long'
   expect([refused.status, await refused.text()]).toEqual([400, expect.stringContaining('the load has changed')]);
   expect((await start(`${plan}# a comment`)).ok).toBe(true);
   const report = await waitFor('the second result', 120_000, async () => {
-    const result = (await (await fetch(`${origin!}/result`)).json()) as RunReport;
+    const result = (await (await fetch(`${origin!}/result`, { headers })).json()) as RunReport;
     return result.run.ended !== null && result;
   });
   expect(report).toMatchObject({ baseline: { kind: 'compared' }, thresholds: [{ passed: false }] });

@@ -80,6 +80,12 @@ const bandsAt = (page: Page, share: number): Promise<number> =>
     Array.from({ length: area.offsetHeight }, (_, row) => isBlue(row) && !isBlue(row - 1)).filter(Boolean).length;
   }`);
 
+/** Reads the data of the page, with the token in its printed address. */
+async function liveViewAt(address: string): Promise<LiveView> {
+  const headers = { authorization: `Bearer ${address.split('#token=')[1]!}` };
+  return (await (await fetch(new URL('/live', address), { headers })).json()) as LiveView;
+}
+
 it(
   'the page of tutti run --open takes its token, comes back, and shows two humps as two',
   { timeout },
@@ -108,7 +114,7 @@ it(
     await alert(page, 'Lost the connection').waitFor({ state: 'hidden' });
 
     // The times that a busy machine measures could fill any valley, so these are made up.
-    const view = (await (await fetch(new URL('/live', address))).json()) as LiveView;
+    const view = await liveViewAt(address);
     const { report } = view.run!;
     const timeline = twoHumps(report.timeline![0]!);
     const totals = { ...report.totals, histogram: timeline[0]!.histogram };
@@ -143,7 +149,7 @@ it('the page folds and sorts the steps, and opens a step to its chart', { timeou
   const address = await runWithPage(context, shortPlan((await startTarget(context)).url));
   await page.goto(address);
   await button(page, 'New run').waitFor();
-  const view = (await (await fetch(new URL('/live', address))).json()) as LiveView;
+  const view = await liveViewAt(address);
   const whole = journeyReport();
   const report = { ...whole, scenarios: mapSteps(whole.scenarios, (step) => ({ ...step, timeline: [] })) };
   await page.route('**/live', (route) => route.fulfill({ json: { ...view, run: { ...view.run, report } } }));
@@ -181,7 +187,7 @@ it('the page names the problems and the profile of a run, also in the history', 
   const address = await runWithPage(context, shortPlan((await startTarget(context)).url));
   await page.goto(address);
   await button(page, 'New run').waitFor();
-  const view = (await (await fetch(new URL('/live', address))).json()) as LiveView;
+  const view = await liveViewAt(address);
   const degraded = withProblems(reports.degraded());
   const report = { ...degraded, run: { ...degraded.run, profile: 'smoke' } };
   await page.route('**/live', (route) => route.fulfill({ json: { ...view, run: { ...view.run, report } } }));
@@ -215,10 +221,10 @@ it('the page warns of a plan, a hanging step, a past duration and old figures', 
   const { url } = await startTarget(context);
   const [address, printedToken] = (await runWithPage(context, shortPlan(url))).split('#token=');
   await page.goto(address!);
-  await press(button(page, 'New run'));
   await page.getByText('in the address that tutti run printed').waitFor();
   await page.getByRole('dialog').getByRole('textbox').fill(printedToken!);
   await page.keyboard.press('Enter');
+  await press(button(page, 'New run'));
   const editor = page.getByRole('textbox', { name: 'Plan' });
   await editor.fill(hangingPlan(url));
   const warning = page.getByText(/^Warning: .*Content-Type/i);

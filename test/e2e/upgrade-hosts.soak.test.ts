@@ -86,11 +86,12 @@ it('the manual upgrades a node under systemd', { timeout }, async (context) => {
   const startShop = '/opt/tutti/node_modules/.bin/node /opt/tutti/examples/shop/server.ts 127.0.0.1:18080';
   await machine.run('sh', '-c', `${startShop} >/dev/null 2>&1 &`);
   await until('the shop', () => curl(`${shop}/stats`));
-  const post = ['--header', `Authorization: Bearer ${token}`, '--header', 'Content-Type: application/yaml'];
+  const authorized = ['--header', `Authorization: Bearer ${token}`];
+  const post = [...authorized, '--header', 'Content-Type: application/yaml'];
   const deployment: Deployment = {
     size: 1,
     until,
-    get: (path) => curl(`http://127.0.0.1:8080${path}`),
+    get: (path) => curl(...authorized, `http://127.0.0.1:8080${path}`),
     submit: (duration) => curl(...post, '--data-binary', planFor(shop, duration), 'http://127.0.0.1:8080/config'),
     received: async () => (await curl<Record<string, number>>(`${shop}/stats`))['GET /products']!,
   };

@@ -7,6 +7,7 @@ import type { CloudContext } from './command.ts';
 import { CloudFailure } from '../failure.ts';
 import { holdsNode } from '../google/compute.ts';
 import { askNode } from './tunnel/cluster-report.ts';
+import { tokenOfStack } from './tunnel/with-client.ts';
 import { waitUntilFormed } from './tunnel/wait-for-cluster.ts';
 import type { StackMachines } from '../operations/wake/machines.ts';
 import { imageAdvice, oldRelease } from '../operations/old-nodes.ts';
@@ -36,7 +37,7 @@ export async function restartTogether(
     throw thrown;
   }
   const nodes = await waitUntilFormed(context, outputs, timeoutMs);
-  if ((await askNode(context, outputs, nodes[0]!)).format < baseFormat)
+  if ((await askNode(context, outputs, nodes[0]!, await tokenOfStack(context, outputs))).format < baseFormat)
     throw new CloudFailure(`the nodes are back, but still run ${oldRelease}; ${imageAdvice}`, exitCodes.noCluster);
   return nodes.map(({ id }) => id);
 }

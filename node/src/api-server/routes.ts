@@ -4,7 +4,6 @@ import { monotonicMs } from '../lib/clock.ts';
 import type { Log } from '../lib/log.ts';
 import { orNull } from '../lib/or-null.ts';
 import { badRequest } from '../server/api/http/errors.ts';
-import { type TokenGuard, authorizing } from '../server/api/http/token-guard.ts';
 import { readChange, withUsualNames } from './desired-state/desired-state.ts';
 import type { DesiredStateStore } from './desired-state/store.ts';
 import type { HostProvider } from './hosts/host-provider.ts';
@@ -12,23 +11,12 @@ import type { HostProvider } from './hosts/host-provider.ts';
 export interface ApiServerParts {
   readonly desired: DesiredStateStore;
   readonly provider: HostProvider;
-  readonly guard: TokenGuard;
   readonly unixMs: () => number;
   readonly log: Log;
 }
 
-/** The routes that supervisors poll need no token. */
-const open: ReadonlySet<string | undefined> = new Set(['/health', '/ready']);
-
 /** Adds the api-server's routes, which the nodes, `tutti scale` and `tutti restart` call. */
-export function apiServerRoutes(
-  server: FastifyInstance,
-  { desired, provider, guard, unixMs, log }: ApiServerParts,
-): void {
-  const authorize = authorizing(guard);
-  server.addHook('onRequest', async (request, reply) => {
-    if (!open.has(request.routeOptions.url)) await authorize(request, reply);
-  });
+export function apiServerRoutes(server: FastifyInstance, { desired, provider, unixMs, log }: ApiServerParts): void {
   // `curl -d` labels any body as a form. The server refuses the forms of web pages by their Origin.
   server.addContentTypeParser(
     ['text/plain', 'application/x-www-form-urlencoded'],

@@ -6,10 +6,10 @@ import { systemClock } from '../lib/clock.ts';
 import { TuttiError } from '../lib/errors.ts';
 import type { Log } from '../lib/log.ts';
 import { formatAddress, isWildcard } from '../lib/net/address.ts';
+import { refuseTokenInClear } from '../lib/net/bearer-token.ts';
 import { ownHostNames } from '../lib/net/host-header.ts';
 import { startHttpServer } from '../server/api/http/http-server.ts';
 import { apiScheme } from '../server/api/http/https.ts';
-import { TokenGuard } from '../server/api/http/token-guard.ts';
 import { type Close, closeAll } from '../server/close-all.ts';
 import { OwnToken } from '../server/keys/own-token.ts';
 import { apiSecurity } from '../server/security.ts';
@@ -60,6 +60,9 @@ export async function startApiServer(options: ApiServerOptions): Promise<Running
     const desired = new DesiredStateStore(join(directory, 'desired-state.json'));
     const opening = { settings, environment, command, patience, log, directory, localUrl: url };
     const { provider, baseUrl } = await openProvider(opening);
+    // Processes and containers reach the api-server without leaving its machine.
+    if (settings.hostProvider === 'gce')
+      refuseTokenInClear(baseUrl, { token: settings.apiAuthToken, trustsNetwork: settings.trustNetwork });
     const { clock, unixMs } = { clock: systemClock, unixMs: Date.now };
     const token = new OwnToken(settings);
     opened.push(token.watch({ clock, log }));
@@ -68,10 +71,10 @@ export async function startApiServer(options: ApiServerOptions): Promise<Running
       opened.push(
         await followFile({ path: desiredStateFile, store: desired, most: provider.most, clock, unixMs, log }),
       );
-    const guard = new TokenGuard({ token: token.source, clock, log });
     const ownNames = ownHostNames([address.host, new URL(baseUrl).hostname, ...settings.apiHostNames]);
-    const server = await startHttpServer({ ...address, ownNames, certificate, log }, 'API_SERVER_ADDR', (routes) =>
-      apiServerRoutes(routes, { desired, provider, guard, unixMs, log }),
+    const listening = { ...address, ownNames, token: token.source, certificate, log };
+    const server = await startHttpServer(listening, 'API_SERVER_ADDR', (routes) =>
+      apiServerRoutes(routes, { desired, provider, unixMs, log }),
     );
     opened.push(() => server.close());
     // The server closes after the nodes, because they may still send requests while they stop.

@@ -5,8 +5,7 @@
 
 export { printBeforeFailure } from '../cli/cluster/survivors.ts';
 export { ClusterClient } from '../cli/cluster/client.ts';
-export { tokenOf } from '../cli/cluster/connect.ts';
-export { type NodeRequest, sendRequest } from '../cli/cluster/node-request.ts';
+export { sendRequest } from '../cli/cluster/node-request.ts';
 export { addSummaryOptions, checkOutputFiles, fail, printReport, wantsColor } from '../cli/output.ts';
 export { addFlagHints } from '../cli/help/flag-hints.ts';
 export { type GivenPlan, loadEditedPlan, loadPlanOrUrl } from '../cli/plan/plan-file.ts';

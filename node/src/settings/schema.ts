@@ -209,7 +209,7 @@ export const settings = {
   apiAuthToken: secret(
     'API_AUTH_TOKEN',
     z.string().min(16, 'must have at least 16 characters').regex(tokenPattern, tokenPatternMessage),
-    'The bearer token for requests that change state (POST), and also for read requests if HEALTH_AUTH_ENABLED is set. Required if CLUSTER_HEALTH_ADDR is not a loopback address.',
+    'The bearer token for all requests, except for the files of the page, /ready, /health, /health/cluster and /metrics. Required if CLUSTER_HEALTH_ADDR is not a loopback address.',
   ),
   apiAuthTokenFile: optional(
     'API_AUTH_TOKEN_FILE',
@@ -218,7 +218,7 @@ export const settings = {
   ),
   healthAuthEnabled: toggle(
     'HEALTH_AUTH_ENABLED',
-    'Whether reading needs the token too: results, reports, metrics, the state of the cluster and the data of the page. Health checks still work without the token. Needs API_AUTH_TOKEN or API_AUTH_TOKEN_FILE.',
+    'Whether /metrics and the details of /health and /health/cluster need the token too. Health checks still work without the token. Needs API_AUTH_TOKEN or API_AUTH_TOKEN_FILE.',
   ),
   apiTlsCertFile: optional(
     'API_TLS_CERT_FILE',

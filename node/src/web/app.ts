@@ -5,7 +5,7 @@ import { titleOf } from '../report/title.ts';
 import { Banner, Notices } from './alerts.ts';
 import { follow } from './connection/follow.ts';
 import { type Draft, emptyDraft, type Handover } from './connection/handover.ts';
-import { type AskForToken, call } from './connection/requests.ts';
+import { type AskForToken, call, download } from './connection/requests.ts';
 import { moveTo, saveDraft, saveToken } from './connection/tab-storage.ts';
 import type { Controls } from './controls/controls.ts';
 import { TokenDialog, type TokenQuestion } from './controls/dialogs.ts';
@@ -52,7 +52,11 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
   useEffect(() => void (document.title = title), [title]);
 
   const askForToken: AskForToken = (wasRefused) =>
-    new Promise<string | null>((answer) => setQuestion({ wasRefused, answer })).finally(() => setQuestion(null));
+    new Promise<string | null>((answer) => setQuestion({ wasRefused, answer })).finally(() => {
+      setQuestion(null);
+      // The live view may have been refused meanwhile, and one answer serves both.
+      setLock((locked) => locked && { ...locked, isAsking: false });
+    });
   const unlock = (token: string | null): void => {
     setLock({ wasRefused: false, isAsking: false });
     if (token === null) return;
@@ -68,9 +72,8 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
   const controls: Controls = {
     draft,
     edit: (change: Partial<Draft>) => setDraft((latestDraft.current = { ...latestDraft.current, ...change })),
-    call: (request, { mayAsk } = { mayAsk: true }) =>
-      call(request, view?.needsToken ?? false, mayAsk ? askForToken : () => Promise.resolve(null)),
-    read: (path) => call({ path }, false, askForToken),
+    call: (request, { mayAsk } = { mayAsk: true }) => call(request, mayAsk ? askForToken : () => Promise.resolve(null)),
+    download: (path) => download(path, askForToken),
     note: (runId, texts) => setNotes({ runId, texts }),
     refresh: follower.refresh,
   };
@@ -105,7 +108,7 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
         }),
       view && h(Content, { view, controls, isStale, place }),
     ),
-    shownQuestion && h(TokenDialog, { ...shownQuestion, isStandalone: view?.isStandalone ?? false }),
+    shownQuestion && h(TokenDialog, shownQuestion),
   );
 }
 

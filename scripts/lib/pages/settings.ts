@@ -17,7 +17,7 @@ const topics: Readonly<Record<string, RegExp>> = {
   Consensus: /^CLUSTER_(TRANSPORT|TIMINGS|HEARTBEAT|ELECTION)/,
   'Reaching Consul and Cloud Storage': /^(CONSUL|GCS)_/,
   'Keys from Secret Manager': /^(CREDENTIALS|SECRET_MANAGER)_/,
-  'Self-healing clusters': /^(API_SERVER|GOOGLE_COMPUTE)_/,
+  'Self-healing clusters': /^(API_SERVER|GOOGLE_COMPUTE|TUTTI_TRUST)_/,
 };
 
 const introductions: Readonly<Partial<Record<string, string>>> = {

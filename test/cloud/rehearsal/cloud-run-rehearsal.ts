@@ -93,7 +93,7 @@ async function replaceOneByOne(rehearsal: Rehearsal, outputs: StackOutputs): Pro
   say('pulumi up: refused to replace the nodes during the run');
 
   await replace(rehearsal, outputs, leader, 'powerOff');
-  await stopThroughRelay(rehearsal, outputs);
+  await stopThroughRelay(rehearsal);
   const report = await user.result('second', 'stopped');
   assert.equal(report.run.id, first.run!.runId);
   say(`run: survived the loss of its leader, was stopped through the relay, and has ${report.books.answered} answers`);
@@ -123,10 +123,9 @@ async function replace(
   });
 }
 
-async function stopThroughRelay(rehearsal: Rehearsal, { apiToken }: StackOutputs): Promise<void> {
+async function stopThroughRelay(rehearsal: Rehearsal): Promise<void> {
   const { world } = rehearsal;
-  const version = world.sandbox.project.resources.findLast(({ inputs }) => inputs.secret === apiToken)!;
-  const authorization = `Bearer ${version.inputs.secretData as string}`;
+  const authorization = `Bearer ${world.apiToken!}`;
   const stop = async (headers: Record<string, string>): Promise<number> =>
     (await fetch(`${world.relayUrl}/stop`, { method: 'POST', headers })).status;
   await until(rehearsal, 'the page', async () => (await (await fetch(world.relayUrl)).text()).includes('<html'));

@@ -5,6 +5,7 @@ import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import { earliestEndMs, leaderAmong } from '../../support/rehearsed-run.ts';
 import type { Machines } from './machines.ts';
 import { run } from './run-command.ts';
+import type { SimulatedCloud } from './simulated-cloud.ts';
 
 interface Node {
   readonly machine: string;
@@ -16,11 +17,13 @@ interface Node {
  * namespaces.
  */
 export class ClusterClient {
+  readonly #world: SimulatedCloud;
   readonly #machines: Machines;
   readonly #signal: AbortSignal;
 
-  constructor(machines: Machines, signal: AbortSignal) {
-    this.#machines = machines;
+  constructor(world: SimulatedCloud, signal: AbortSignal) {
+    this.#world = world;
+    this.#machines = world.machines;
     this.#signal = signal;
   }
 
@@ -88,6 +91,8 @@ export class ClusterClient {
     const there = this.#machines.get(machine);
     if (!there.isOn) throw new Error(`${machine} is off`);
     const curl = ['curl', '--fail', '--silent', '--show-error', '--max-time', '3', `http://127.0.0.1:8080${path}`];
+    const token = this.#world.apiToken;
+    if (token !== null) curl.push('--oauth2-bearer', token);
     return JSON.parse(await run('nsenter', [`--net=/proc/${there.pid}/ns/net`, '--', ...curl])) as Body;
   }
 

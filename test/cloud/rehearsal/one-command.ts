@@ -193,7 +193,7 @@ async function onComputeEngine(rehearsal: Rehearsal): Promise<void> {
 /** Runs the plan on the stack that the killed command has left, and returns how many requests the target received. */
 async function runAsExistingAccount(rehearsal: Rehearsal): Promise<number> {
   const { world, user, cloud, say, signal } = rehearsal;
-  await new ClusterClient(world.machines, signal).formed(regions.length, timeoutMs);
+  await new ClusterClient(world, signal).formed(regions.length, timeoutMs);
   const upload = cloud('upload', 'plan.yaml', '--profile=small', '--duration=15s', '--wait', '--out=result.json');
   const received = await completedRequests(rehearsal, upload, 0);
   assert.equal(Object.keys(await world.seenByTarget()).length, regions.length);

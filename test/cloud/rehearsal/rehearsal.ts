@@ -63,7 +63,7 @@ export async function rehearse(setup: Setup, say: Report, signal: AbortSignal): 
     const user = new ReadmeUser({ world, machine, planOf, say, signal });
     const outputs = await user.launch();
     checkState(world, say);
-    const nodes = new ClusterClient(world.machines, signal);
+    const nodes = new ClusterClient(world, signal);
     const rehearsal = { world, user, stack: user.stack, outputs, nodes, say };
     await checkReplay(rehearsal, first, await user.result('first', 'completed'));
     await checkNetwork(rehearsal);

@@ -150,6 +150,14 @@ export class SimulatedCloud {
     return cloud;
   }
 
+  /** The token of the stack's nodes, or null if they have none. */
+  get apiToken(): string | null {
+    const version = this.sandbox.project.resources.findLast(
+      ({ type, inputs }) => type.endsWith(':SecretVersion') && textOf(inputs, 'secret').endsWith('-api-token'),
+    );
+    return version === undefined ? null : textOf(version.inputs, 'secretData');
+  }
+
   /** Returns the number of requests that the target has received from each address. */
   async seenByTarget(): Promise<Readonly<Record<string, number>>> {
     return (await (await fetch(`${targetUrl}/seen`)).json()) as Record<string, number>;

@@ -53,11 +53,11 @@ export class TestCluster {
   readonly members: readonly TestMember[];
   readonly client: ClusterClient;
 
-  constructor(members: readonly TestMember[]) {
+  constructor(members: readonly TestMember[], token: string | null = null) {
     this.members = members;
     this.client = new ClusterClient({
       nodes: members.map(({ api }) => `http://${api}`),
-      token: null,
+      token,
       patienceMs: 15_000,
     });
   }
@@ -77,7 +77,7 @@ export class TestCluster {
   }
 
   /** Reserves names, ports and a directory. No node runs yet. `hosts` are for the Raft ports, 127.0.0.1 by default. */
-  static async prepare(size: number, hosts: readonly string[] = []): Promise<TestCluster> {
+  static async prepare(size: number, hosts: readonly string[] = [], token: string | null = null): Promise<TestCluster> {
     const ports = await freePorts(2 * size);
     const ids = Array.from({ length: size }, (_, index) => String.fromCharCode('a'.charCodeAt(0) + index));
     return new TestCluster(
@@ -86,6 +86,7 @@ export class TestCluster {
         raft: `${hosts[index] ?? '127.0.0.1'}:${ports[2 * index]}`,
         api: `127.0.0.1:${ports[2 * index + 1]}`,
       })),
+      token,
     );
   }
 

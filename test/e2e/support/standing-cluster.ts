@@ -23,10 +23,10 @@ export class StandingCluster {
   /** Calls the API of the first pod, by the name that other namespaces use. With a body, the call is a POST. */
   async call<Answer>(path: string, body?: string): Promise<Answer> {
     const token = `$(kubectl get secret tutti -o jsonpath='{.data.api-token}' | base64 -d)`;
-    const post = `-H "Authorization: Bearer ${token}" -H 'Content-Type: application/yaml' --data-binary @-`;
+    const post = `-H 'Content-Type: application/yaml' --data-binary @-`;
     const commands = `address=$(kubectl get pod tutti-0 -o jsonpath='{.status.podIP}')
       curl -sSf --noproxy '*' --max-time 60 -H 'Host: tutti.${this.namespace.name}.svc.cluster.local' \
-        ${body === undefined ? '' : post} "http://\${address:?}:8080${path}"`;
+        -H "Authorization: Bearer ${token}" ${body === undefined ? '' : post} "http://\${address:?}:8080${path}"`;
     return JSON.parse(await this.shell(commands, body)) as Answer;
   }
 

@@ -62,7 +62,14 @@ it('a node leads, sends load and shuts down cleanly with all restrictions of the
   );
   const { run, books } = await waitFor('the run to end', timeoutMs, async () => {
     const report = JSON.parse(
-      await booted.run('curl', '--silent', '--fail', 'http://127.0.0.1:8080/result'),
+      await booted.run(
+        'curl',
+        '--silent',
+        '--fail',
+        '--oauth2-bearer',
+        etc['tutti/api-token'],
+        'http://127.0.0.1:8080/result',
+      ),
     ) as RunReport;
     return report.run.ended !== null && report;
   });

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fetchReport } from '../../../infra/src/cloud/tunnel/cluster-report.ts';
 import type { Host } from '../../../node/src/api-server/hosts/host-provider.ts';
 import { connectApiServer } from '../../../node/src/cli/cluster/connect-api-server.ts';
@@ -66,14 +66,12 @@ describe('a cluster with HEALTH_AUTH_ENABLED', { timeout }, () => {
     expect(refused).toEqual({ code: 104, stdout: '', stderr: expect.stringContaining('set API_AUTH_TOKEN') as string });
   });
 
-  it('is read by `tutti scale --wait`, scripts/cloud and the health check of the image', async (context) => {
+  it('is read by `tutti scale --wait`, scripts/cloud and the health check of the image', async () => {
     const tokenFile = join(nodes.directory, 'token');
     writeFileSync(tokenFile, token);
     const host = { apiUrl: urlOf('a') } as Host;
     expect(await connectApiServer({ tokenFile }).healthOf(host)).toMatchObject({ node_id: 'a' });
-    vi.stubEnv('API_AUTH_TOKEN_FILE', tokenFile);
-    context.onTestFinished(() => void vi.unstubAllEnvs());
-    expect(await fetchReport(urlOf('b'))).toMatchObject({ health: { node_id: 'b' } });
+    expect(await fetchReport(urlOf('b'), token)).toMatchObject({ health: { node_id: 'b' } });
     const own = { CLUSTER_HEALTH_ADDR: nodes.places.a!.api };
     await waitFor('the health check', timeout, async () => {
       return (await run(process.execPath, ['node/src/cli/is-alive.ts'], own)).code === 0;
@@ -100,6 +98,15 @@ describe('a cluster with HEALTH_AUTH_ENABLED', { timeout }, () => {
     await enter(token);
     const [file] = await Promise.all([page.waitForEvent('download'), press('JSON')]);
     expect(readFileSync(await file.path(), 'utf8')).toContain(runId);
+    // A download that is refused asks again, as after a change of the token.
+    const stale = { authorization: 'Bearer stale' };
+    await page.route('**/result.csv*', (route) => route.continue({ headers: stale }), { times: 2 });
+    await press('CSV');
+    await press('Cancel');
+    await page.getByText('The download failed: it needs the API token.').waitFor();
+    await press('CSV');
+    const [table] = await Promise.all([page.waitForEvent('download'), enter(token)]);
+    expect(table.suggestedFilename()).toBe(`tutti-${runId}.csv`);
     await page.reload();
     await page.getByText('Node a ·').waitFor();
 

@@ -5,7 +5,6 @@ import type { NodeRequest, sendRequest } from '../../../node/src/cli/cluster/nod
 import { type AdminBackend, endpoints } from '../../../node/src/consensus/hosting.ts';
 import { TuttiError } from '../../../node/src/lib/errors.ts';
 import { historyRoutes } from '../../../node/src/server/api/history-routes.ts';
-import { TokenGuard } from '../../../node/src/server/api/http/token-guard.ts';
 import { createBackend, withoutPlan } from '../../../node/src/server/api/member-backend.ts';
 import { liveCluster, nodeRoutes, runRoutes } from '../../../node/src/server/api/routes.ts';
 import type { PlanDelivery } from '../../../node/src/server/plan-source/source.ts';
@@ -93,9 +92,8 @@ function routesOf({ clock, consensus, log, runtime, self }: SimulatedNode, deliv
   const admin = { read: () => consensus.read(() => withoutPlan(state())) } as unknown as AdminBackend;
   const parts = { consensus, runtime, state, delivery, admin, clock, replica: consensus.replica, region: self.region };
   const backend = createBackend({ ...parts, pause: () => Promise.resolve() });
-  const guard = new TokenGuard({ token: () => null, clock, log });
-  nodeRoutes(server, backend, guard, log, clock);
-  runRoutes(server, { backend, guard, log, clock, cluster: () => liveCluster(backend, 'http') });
+  nodeRoutes(server, backend, log, clock);
+  runRoutes(server, { backend, log, clock, cluster: () => liveCluster(backend, 'http') });
   historyRoutes(server, consensus.disk.history, clock);
   routes.set('POST /admin/read', async () => (await endpoints['POST /read']!(admin, { body: null, accept: '' })).body);
   return routes;

@@ -93,7 +93,7 @@ export function fakeContext(parts: Parts = {}): FakeContext {
     secrets: {
       hasVersion: unasked('Secret Manager'),
       addVersion: unasked('Secret Manager'),
-      read: unasked('Secret Manager'),
+      read: () => Promise.resolve('the-token\n'),
       ...secrets,
     },
     logging: { entries: unasked('Cloud Logging') },

@@ -14,6 +14,8 @@ export class FakeNodes {
   readonly health = new Map<string, ClusterHealth | null>();
   /** The `readable_format` of the nodes that do not have today's, by their ids. */
   readonly formats = new Map<string, number | undefined>();
+  /** The token of the stack, which all routes except those for health need. */
+  token: string | null = 'the-token';
   /** The answer to `GET /run`, or null if there was no run. */
   run: object | null = null;
   /** Called at `POST /stop`, with its Authorization header. */
@@ -34,6 +36,8 @@ export class FakeNodes {
         const format = nodes.formats.has(id) ? nodes.formats.get(id) : newestFormat;
         if (request.url === '/health') return answer(200, { status: 'ok', node_id: id, readable_format: format });
         if (request.url === '/health/cluster') return answer(200, health);
+        if (nodes.token !== null && request.headers.authorization !== `Bearer ${nodes.token}`)
+          return answer(401, { error: { code: 'UNAUTHORIZED', message: 'wrong token', retryable: false } });
         if (request.url === '/stop') {
           nodes.onStop(request.headers.authorization);
           return answer(200, { stopped: true, run_id: 'run-1', unconfirmed: [] });

@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { type Draft, emptyDraft, readHandover, writeHandover } from '../../../node/src/web/connection/handover.ts';
+import {
+  type Draft,
+  emptyDraft,
+  mayCarryToken,
+  readHandover,
+  writeHandover,
+} from '../../../node/src/web/connection/handover.ts';
 
 const draft: Draft = {
   ...emptyDraft,
@@ -14,6 +20,16 @@ describe('the handover to another node', () => {
     const luggage = writeHandover('a+b/c=', 'n1', draft);
     expect(readHandover(luggage)).toEqual({ token: 'a+b/c=', from: 'n1', draft, leftBehind: [] });
     expect(readHandover(writeHandover(null, 'n1', draft)).token).toBeNull();
+  });
+
+  it.each([
+    ['http://127.0.0.1:8080', 'http://10.0.0.2:8080', false],
+    ['https://a.example', 'http://127.0.0.1.example', false],
+    ['http://127.0.0.1:8081', 'http://127.0.0.1:8082', true],
+    ['http://localhost:8080', 'https://10.0.0.2:8080', true],
+    ['http://10.0.0.1:8080', 'http://10.0.0.2:8080', true],
+  ])('from %s to %s carries the token: %s', (from, to, carries) => {
+    expect(mayCarryToken(from, to)).toBe(carries);
   });
 
   it('writes nothing that the user entered into the address', () => {

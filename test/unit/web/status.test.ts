@@ -23,7 +23,6 @@ const watching = (run: LiveRun, change: Partial<LiveView> = {}): Connection => (
   view: {
     nodeId: 'a',
     isStandalone: false,
-    needsToken: false,
     leaderId: 'a',
     members: [],
     problems: [],

@@ -7,6 +7,7 @@ import { CloudFailure } from '../../failure.ts';
 import { isStopped } from '../../google/compute.ts';
 import { isActive } from '../../operations/stored-report.ts';
 import { askNode, type NodeReport } from '../tunnel/cluster-report.ts';
+import { tokenOfStack } from '../tunnel/with-client.ts';
 import { waitForCluster } from '../tunnel/wait-for-cluster.ts';
 import { restartTogether } from '../full-stop.ts';
 import { oldMachines, outdatedProblem } from '../../operations/old-nodes.ts';
@@ -107,11 +108,13 @@ async function askNodes(
   outputs: StackOutputs,
   machines: readonly NodeMachine[],
 ): Promise<ReadonlyMap<string, NodeReport>> {
+  // A token that cannot be read must not make healthy nodes look silent.
+  const token = await tokenOfStack(context, outputs);
   const reports = new Map<string, NodeReport>();
   for (const node of outputs.nodes) {
     if (!machines.some((machine) => machine.id === node.id && !isStopped(machine))) continue;
     try {
-      const report = await askNode(context, outputs, node);
+      const report = await askNode(context, outputs, node, token);
       reports.set(node.id, report);
       if (report.health.cluster_formed) break;
     } catch (thrown) {

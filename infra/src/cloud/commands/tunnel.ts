@@ -12,8 +12,8 @@ export const tunnel: CloudCommand = {
   options: [['--port <port>', 'local port; 0 chooses a free one', '8080']],
   examples: ['tutti cloud tunnel', 'tutti cloud tunnel europe-west1-1 --port 0'],
   notes:
-    'Any node will do, since each node responds for the whole cluster; on Cloud Run, it is the leader. Then, in another terminal:\n' +
-    '  tutti status --node http://127.0.0.1:8080',
+    'Any node will do, since each node responds for the whole cluster; on Cloud Run, it is the leader. It prints the commands for another\n' +
+    'terminal, which read the stack’s token into API_AUTH_TOKEN. The page asks for the same token.',
   async run(context, [name], options) {
     const port = numberOf(options, 'port', 0, 65_535);
     const outputs = await deployedStack(context);
@@ -29,10 +29,8 @@ export const tunnel: CloudCommand = {
     try {
       context.printer.result({ node: isCloudRun ? null : node.id, url: opened.url }, () => [
         `the live page and the API of ${whom} are at ${opened.url} until Ctrl-C`,
+        ...(outputs.apiToken === null ? [] : [`  export ${tokenCommand(outputs.apiToken)}`]),
         `  tutti status --node ${opened.url}`,
-        ...(outputs.apiToken === null
-          ? []
-          : [`commands that change something need the token: ${tokenCommand(outputs.apiToken)}`]),
       ]);
       const interrupted = new Promise<null>((resolve) => {
         if (context.signal.aborted) resolve(null);

@@ -1,11 +1,13 @@
 import type { ClusterHealth } from '../../../../node/src/for-infra/nodes.ts';
-import { type NodeRequest, type RunProgress, sendRequest, tokenOf } from '../../../../node/src/for-infra/commands.ts';
+import { type RunProgress, sendRequest } from '../../../../node/src/for-infra/commands.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
+import { authorizationFor } from '../../../../node/src/lib/net/bearer-token.ts';
 import { type NodeOutputs, type StackOutputs } from '../../outputs.ts';
 import type { CloudContext } from '../command.ts';
 import { locationOf } from '../deployed.ts';
 import { CloudFailure } from '../../failure.ts';
 import { type ClusterReport, storedReport } from '../../operations/stored-report.ts';
+import { tokenOfStack } from './with-client.ts';
 
 const responseTimeoutMs = 5_000;
 
@@ -15,11 +17,11 @@ export interface NodeReport extends ClusterReport {
 }
 
 /** Asks the node at this URL for its report. Rejects with a TuttiError. */
-export async function fetchReport(url: string): Promise<ClusterReport> {
-  const health = (await sendRequest(url, get('/health/cluster'), responseTimeoutMs)) as ClusterHealth;
+export async function fetchReport(url: string, token: string | null): Promise<ClusterReport> {
+  const health = (await get(url, '/health/cluster', token)) as ClusterHealth;
   if (health.leader_id === null) return { health, run: null };
   try {
-    return { health, run: (await sendRequest(url, get('/run'), responseTimeoutMs)) as RunProgress };
+    return { health, run: (await get(url, '/run', token)) as RunProgress };
   } catch (thrown) {
     if (TuttiError.from(thrown).code === 'RUN_NOT_FOUND') return { health, run: null };
     throw thrown;
@@ -31,35 +33,43 @@ export async function fetchReport(url: string): Promise<ClusterReport> {
  * with a CloudFailure that says why each of them failed.
  */
 export async function askCluster(
-  { storage, tunnels }: CloudContext,
+  context: CloudContext,
   outputs: StackOutputs,
   nodes: readonly NodeOutputs[],
 ): Promise<ClusterReport> {
+  const { storage, tunnels } = context;
   if (outputs.cloudRun !== null) return storedReport(storage, outputs.cloudRun.health);
   const reason = await tunnels.unavailableReason();
   if (reason !== null) throw new CloudFailure(reason);
+  if (nodes.length === 0) throw new CloudFailure('no machine of the stack is running');
+  const token = await tokenOfStack(context, outputs);
   const failures: string[] = [];
   for (const node of nodes) {
     try {
-      return await throughTunnel(tunnels, outputs, node, fetchReport);
+      return await throughTunnel(tunnels, outputs, node, (url) => fetchReport(url, token));
     } catch (thrown) {
       failures.push(`${node.id}: ${(thrown as Error).message}`);
     }
   }
-  throw new CloudFailure(failures.length === 0 ? 'no machine of the stack is running' : failures.join('\n'));
+  throw new CloudFailure(failures.join('\n'));
 }
 
 /** Asks the node of a machine for its report and its newest log format. Rejects if the tunnel or the node fails. */
-export function askNode({ tunnels }: CloudContext, outputs: StackOutputs, node: NodeOutputs): Promise<NodeReport> {
+export function askNode(
+  { tunnels }: CloudContext,
+  outputs: StackOutputs,
+  node: NodeOutputs,
+  token: string | null,
+): Promise<NodeReport> {
   return throughTunnel(tunnels, outputs, node, async (url) => ({
-    format: await fetchFormat(url),
-    ...(await fetchReport(url)),
+    format: await fetchFormat(url, token),
+    ...(await fetchReport(url, token)),
   }));
 }
 
 /** The first releases do not name their format. */
-async function fetchFormat(url: string): Promise<number> {
-  const health = (await sendRequest(url, get('/health'), responseTimeoutMs)) as { readonly readable_format?: number };
+async function fetchFormat(url: string, token: string | null): Promise<number> {
+  const health = (await get(url, '/health', token)) as { readonly readable_format?: number };
   return health.readable_format ?? 0;
 }
 
@@ -77,8 +87,7 @@ async function throughTunnel<Answer>(
   }
 }
 
-/** Sends the token of the environment, if any, because nodes with HEALTH_AUTH_ENABLED need it. */
-function get(path: string): NodeRequest {
-  const token = tokenOf({});
-  return { method: 'GET', path, headers: token === null ? {} : { authorization: `Bearer ${token}` }, body: null };
+function get(url: string, path: string, token: string | null): Promise<object> {
+  const headers = authorizationFor([url], { token });
+  return sendRequest(url, { method: 'GET', path, headers, body: null }, responseTimeoutMs);
 }

@@ -9,6 +9,7 @@ import { explainEveryMs, explainSilence, patienceMs } from '../../operations/wak
 import { type ClusterReport, storedReport } from '../../operations/stored-report.ts';
 import { fetchReport } from './cluster-report.ts';
 import type { Tunnel } from './tunnel.ts';
+import { tokenOfStack } from './with-client.ts';
 
 const pollMs = 2_000;
 
@@ -36,6 +37,7 @@ export async function waitForCluster(
   const { cloudRun } = outputs;
   const deadlineMs = nowMs() + condition.timeoutMs;
   let tunnel: Tunnel | null = null;
+  let token: string | null = null;
   const seen = new LastMessage();
   const tell = (text: string): void => {
     if (seen.changesTo(text)) printer.progress(cloudRun === null ? `  ${node.id}: ${text}` : `  ${text}`);
@@ -45,7 +47,10 @@ export async function waitForCluster(
       try {
         const report =
           cloudRun === null
-            ? await fetchReport((tunnel ??= await tunnels.open(locationOf(outputs, node), 0)).url)
+            ? await fetchReport(
+                (tunnel ??= await tunnels.open(locationOf(outputs, node), 0)).url,
+                (token ??= await tokenOfStack(context, outputs)),
+              )
             : await storedReport(storage, cloudRun.health);
         if (await condition.isTrue(report)) return report;
         tell(describeReport(report));
@@ -54,6 +59,7 @@ export async function waitForCluster(
         tell((thrown as Error).message);
         await tunnel?.close();
         tunnel = null;
+        token = null;
       }
       await condition.throwIfHopeless?.();
       if (nowMs() >= deadlineMs)

@@ -62,7 +62,8 @@ const exitCodeOfOutcome: Readonly<Record<Capacity['outcome'], ExitCode>> = {
 /** Runs `tutti capacity`. */
 export async function capacity(file: string, options: CapacityOptions): Promise<void> {
   const { generators, json, out = [] } = options;
-  const isCluster = (options.cluster ?? options.node ?? options.tokenFile ?? options.ca) !== undefined;
+  const isCluster =
+    (options.cluster ?? options.node ?? options.tokenFile ?? options.trustNetwork ?? options.ca) !== undefined;
   if (isCluster && generators !== undefined)
     throw invalid('--generators is for this machine; the nodes of a cluster have the setting GENERATORS');
   if (isCluster && options.allowCode)

@@ -1,6 +1,7 @@
 import { type Clock, sleep, systemClock, waitUntil } from '../../lib/clock.ts';
 import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
-import { sendRequest, type NodeRequest, authorizationOf, pieceBytes } from './node-request.ts';
+import { type ApiCredentials, authorizationFor } from '../../lib/net/bearer-token.ts';
+import { sendRequest, type NodeRequest, pieceBytes } from './node-request.ts';
 
 /** The pause before trying all nodes again. An election takes a few hundred milliseconds. */
 const retryIntervalMs = 200;
@@ -33,19 +34,21 @@ export class ClusterClient {
   #nodes: readonly string[];
   readonly #hung = new Set<string>();
 
-  constructor(options: {
-    readonly nodes: readonly string[];
-    readonly token: string | null;
-    readonly patienceMs: number;
-    /** PEM certificates of the only authorities to trust for https. If null, the defaults of Node.js apply. */
-    readonly ca?: readonly string[] | null;
-    readonly clock?: Clock;
-    readonly send?: typeof sendRequest;
-  }) {
+  /** Throws SETTINGS_INVALID if the token would reach one of the nodes in clear text. */
+  constructor(
+    options: ApiCredentials & {
+      readonly nodes: readonly string[];
+      readonly patienceMs: number;
+      /** PEM certificates of the only authorities to trust for https. If null, the defaults of Node.js apply. */
+      readonly ca?: readonly string[] | null;
+      readonly clock?: Clock;
+      readonly send?: typeof sendRequest;
+    },
+  ) {
     this.clock = options.clock ?? systemClock;
     this.#send = options.send ?? sendRequest;
     this.#nodes = [...new Set(options.nodes)];
-    this.#authorization = authorizationOf(options.token);
+    this.#authorization = authorizationFor(this.#nodes, options);
     this.#patienceMs = options.patienceMs;
     this.#ca = options.ca ?? null;
   }

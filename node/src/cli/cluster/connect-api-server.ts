@@ -1,22 +1,28 @@
 import type { Host } from '../../api-server/hosts/host-provider.ts';
 import { ApiServerClient } from '../../integrations/api-server/client.ts';
 import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
+import { authorizationFor } from '../../lib/net/bearer-token.ts';
 import type { ClusterHealth } from '../../server/api/health.ts';
-import { authoritiesOf, isNodeUrl, refuseCredentials, tokenOf, variable } from './connect.ts';
-import { sendRequest, authorizationOf } from './node-request.ts';
+import {
+  authoritiesOf,
+  type CredentialOptions,
+  credentialsOf,
+  isNodeUrl,
+  refuseCredentials,
+  variable,
+} from './connect.ts';
+import { sendRequest } from './node-request.ts';
 
 export const defaultApiServer = 'http://127.0.0.1:7070';
 const timeoutMs = 10_000;
 
-export interface ApiServerOptions {
+export interface ApiServerOptions extends CredentialOptions {
   readonly apiServer?: string;
-  readonly tokenFile?: string;
-  readonly ca?: string;
 }
 
 export interface ApiServerConnection {
   readonly client: ApiServerClient;
-  /** Asks a host's node with the same token and authorities. Resolves with null if the node does not respond. */
+  /** Asks a host's node, with the token only if the node needs it. Resolves with null if the node does not respond. */
   readonly healthOf: (host: Host) => Promise<ClusterHealth | null>;
 }
 
@@ -28,10 +34,12 @@ export function connectApiServer(options: ApiServerOptions): ApiServerConnection
     refuseCredentials('--api-server', given, defaultApiServer);
     throw new TuttiError('SETTINGS_INVALID', `--api-server: '${given}' is not a URL like ${defaultApiServer}`);
   }
-  const token = tokenOf(options);
+  const credentials = credentialsOf(options);
+  const authorization = authorizationFor([url], credentials);
   const ca = /^https:/i.test(url) ? authoritiesOf(options) : null;
-  const client = new ApiServerClient(new URL(url), () => token, {
-    send: ({ pathname }, request) => sendRequest(url, { ...request, path: pathname }, timeoutMs, { ca }),
+  const client = new ApiServerClient(new URL(url), () => null, {
+    send: ({ pathname }, { headers, ...request }) =>
+      sendRequest(url, { ...request, headers: { ...headers, ...authorization }, path: pathname }, timeoutMs, { ca }),
     explain(thrown) {
       const error = TuttiError.from(thrown);
       if (!unreachable.has(error.code)) return error;
@@ -42,9 +50,13 @@ export function connectApiServer(options: ApiServerOptions): ApiServerConnection
     },
   });
   const healthOf = async ({ apiUrl }: Host): Promise<ClusterHealth | null> => {
-    const request = { method: 'GET', path: '/health/cluster', headers: authorizationOf(token), body: null } as const;
+    const ask = (headers: Record<string, string>): Promise<object> =>
+      sendRequest(apiUrl, { method: 'GET', path: '/health/cluster', headers, body: null }, timeoutMs, { ca });
     try {
-      return (await sendRequest(apiUrl, request, timeoutMs, { ca })) as ClusterHealth;
+      return (await ask({}).catch((thrown: unknown) => {
+        if (TuttiError.from(thrown).code !== 'UNAUTHORIZED') throw thrown;
+        return ask(authorizationFor([apiUrl], credentials));
+      })) as ClusterHealth;
     } catch (thrown) {
       if (unreachable.has(TuttiError.from(thrown).code)) return null;
       throw thrown;

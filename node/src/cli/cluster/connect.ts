@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { TuttiError } from '../../lib/errors.ts';
+import type { ApiCredentials } from '../../lib/net/bearer-token.ts';
 import { tokenPatternMessage, tokenPattern } from '../../settings/token.ts';
 import type { OutputFlags } from '../output.ts';
 import { ClusterClient } from './client.ts';
@@ -9,10 +10,14 @@ const defaultNode = 'http://127.0.0.1:8080';
 
 const defaultPatienceSeconds = 10;
 
-export interface ConnectionOptions {
-  readonly node?: string;
+export interface CredentialOptions {
   readonly tokenFile?: string;
+  readonly trustNetwork?: true;
   readonly ca?: string;
+}
+
+export interface ConnectionOptions extends CredentialOptions {
+  readonly node?: string;
   readonly patience?: string;
 }
 
@@ -41,6 +46,7 @@ export function addConnectionOptions(
 export const addCredentialOptions = (command: Command): Command =>
   command
     .option('--token-file <file>', 'file that contains the API token [API_AUTH_TOKEN_FILE, else API_AUTH_TOKEN]')
+    .option('--trust-network', 'send the token over plain HTTP to other machines too [TUTTI_TRUST_NETWORK]')
     .option(
       '--ca <file>',
       'PEM certificates of the authorities to trust for https:// [TUTTI_CA_FILE, else SSL_CERT_FILE]',
@@ -51,6 +57,10 @@ export const variable = (name: string): string | null => process.env[name] || nu
 
 /** Returns the nodes to send requests to, as the user wrote them. */
 export const nodesOf = (options: ConnectionOptions): string => options.node ?? variable('TUTTI_NODES') ?? defaultNode;
+
+/** Returns the options with which a suggested command reaches the same nodes. */
+export const nodeFlagsOf = (options: ConnectionOptions): string =>
+  `--node ${nodesOf(options)}${options.trustNetwork ? ' --trust-network' : ''}`;
 
 /** Returns whether the user has named nodes, for commands that also work without a cluster. */
 export const namesCluster = ({ node }: ConnectionOptions): boolean => (node ?? variable('TUTTI_NODES')) !== null;
@@ -67,7 +77,7 @@ export function clientOf(options: ConnectionOptions): ClusterClient {
     throw new TuttiError('SETTINGS_INVALID', `--node: '${bad}' is not a URL like ${defaultNode} (ports 1 to 65535)`);
   const patienceMs = patienceMsOf(options.patience ?? String(defaultPatienceSeconds));
   const ca = nodes.some((node) => /^https:/i.test(node)) ? authoritiesOf(options) : null;
-  return new ClusterClient({ nodes, token: tokenOf(options), patienceMs, ca });
+  return new ClusterClient({ nodes, ...credentialsOf(options), patienceMs, ca });
 }
 
 /** Converts the value of `--patience`. Throws SETTINGS_INVALID. */
@@ -100,21 +110,21 @@ export function isNodeUrl(text: string): boolean {
 }
 
 /** Throws SETTINGS_INVALID if the token cannot be read or sent. */
-export function tokenOf({ tokenFile }: Pick<ClusterOptions, 'tokenFile'>): string | null {
+export function credentialsOf({ tokenFile, trustNetwork }: CredentialOptions): ApiCredentials {
   const file = tokenFile ?? variable('API_AUTH_TOKEN_FILE');
   const where = file === null ? 'API_AUTH_TOKEN' : `--token-file: ${file}`;
   const token = file === null ? variable('API_AUTH_TOKEN') : readSettingFile('--token-file', file).toString().trim();
   if (token !== null && !tokenPattern.test(token)) {
     throw new TuttiError('SETTINGS_INVALID', `${where}: ${tokenPatternMessage}`);
   }
-  return token;
+  return { token, trustsNetwork: trustNetwork ?? /^(?:true|1)$/i.test(variable('TUTTI_TRUST_NETWORK') ?? '') };
 }
 
 /**
  * Returns the certificates of the authorities that the user names, or null for the defaults of Node.js. Node.js itself
  * reads NODE_EXTRA_CA_CERTS, but not SSL_CERT_FILE, which other programs use. Throws SETTINGS_INVALID.
  */
-export function authoritiesOf({ ca }: Pick<ClusterOptions, 'ca'>): readonly string[] | null {
+export function authoritiesOf({ ca }: CredentialOptions): readonly string[] | null {
   const own = ca ?? variable('TUTTI_CA_FILE');
   if (own !== null) return [readAuthorities(ca === undefined ? 'TUTTI_CA_FILE' : '--ca', own)];
   const system = variable('SSL_CERT_FILE');

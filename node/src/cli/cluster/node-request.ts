@@ -46,9 +46,6 @@ const tokenRemedy = 'set API_AUTH_TOKEN to the token of the nodes, or API_AUTH_T
 /** Errors of a connection that was already open, so the request may have arrived. */
 const wasSent: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE']);
 
-export const authorizationOf = (token: string | null): Record<string, string> =>
-  token === null ? {} : { authorization: `Bearer ${token}` };
-
 export interface NodeConnection {
   /** PEM certificates of the only authorities to trust for https. If null, the defaults of Node.js apply. */
   readonly ca?: readonly string[] | null;

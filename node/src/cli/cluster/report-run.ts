@@ -7,7 +7,7 @@ import { printNote, type ReportOptions } from '../output.ts';
 import { deliverReport } from '../results/deliver.ts';
 import { type ProgressLine, progressLine } from '../terminal/progress-line.ts';
 import type { ClusterClient } from './client.ts';
-import { type ClusterOptions, nodesOf } from './connect.ts';
+import { type ClusterOptions, nodeFlagsOf } from './connect.ts';
 import { type FollowOptions, followRun, outputProblems } from './follow-run.ts';
 import type { Cancellation } from './stop-on-exit.ts';
 import { describeLoadEnd, type StopAnswer } from './stop-run.ts';
@@ -41,8 +41,8 @@ export async function followWithNotes(
 ): Promise<RunReport> {
   const line = progressLine(options);
   const say = (sentence: string): void => (options.quiet ? printNote(sentence) : line.say(sentence));
-  const toStop = `to stop it: tutti stop --node ${nodesOf(options)}`;
-  const toWatch = `for the final result: tutti result ${runId} --node ${nodesOf(options)}`;
+  const toStop = `to stop it: tutti stop ${nodeFlagsOf(options)}`;
+  const toWatch = `for the final result: tutti result ${runId} ${nodeFlagsOf(options)}`;
   let atFailure = `${runId} may still be running; ${toStop}`;
   const onStopped = (answer: StopAnswer): void => {
     atFailure = `${runId} was stopped, but no reports were written; ${toWatch}`;

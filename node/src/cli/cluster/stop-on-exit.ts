@@ -3,7 +3,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
 import { printNote } from '../output.ts';
-import { type ClusterOptions, nodesOf } from './connect.ts';
+import { type ClusterOptions, nodeFlagsOf } from './connect.ts';
 import type { Deadlines } from './follow-run.ts';
 
 /** CI systems kill a cancelled job ten seconds after their first signal, and the reports need the rest of that time. */
@@ -59,7 +59,7 @@ export async function awaitSubmission<Result>(
     return await limit(submission, 'change');
   } catch (thrown) {
     if (['TIMEOUT', 'OUTCOME_UNKNOWN'].includes(TuttiError.from(thrown).code))
-      printNote(`the cluster may have started the run; to stop it: tutti stop --node ${nodesOf(options)}`);
+      printNote(`the cluster may have started the run; to stop it: tutti stop ${nodeFlagsOf(options)}`);
     throw thrown;
   }
 }

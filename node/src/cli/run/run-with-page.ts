@@ -26,8 +26,6 @@ export async function runWithPage(
     readonly readSecrets: ReadSecrets;
     readonly signal: AbortSignal;
     readonly log: Log;
-    /** Whether reading needs the page's token too. */
-    readonly protectsReading: boolean;
   },
 ): Promise<void> {
   const { baseline, execute, log, readSecrets, signal } = options;
@@ -44,7 +42,7 @@ export async function runWithPage(
       process.exitCode = exitCodes.unexpected;
     },
   });
-  const page = await startPageServer(runs, ownHistory(), log, options.protectsReading);
+  const page = await startPageServer(runs, ownHistory(), log);
   try {
     printNote(`live page: ${page.url}`);
     openInBrowser(page.url, (problem) => log.warn({}, problem));

@@ -217,6 +217,5 @@ async function run(file: string | undefined, options: RunOptions, command: Comma
   };
   if (options.open !== true) return execute(loaded, stop.signal);
   const { runWithPage } = await import('./run-with-page.ts');
-  const forPage = { baseline: options.baseline, protectsReading: settings.healthAuthEnabled };
-  await runWithPage(loaded, { execute, readSecrets, signal: stop.signal, log, ...forPage });
+  await runWithPage(loaded, { execute, readSecrets, signal: stop.signal, log, baseline: options.baseline });
 }

@@ -102,8 +102,6 @@ export interface LiveView {
   readonly nodeId: string;
   /** Whether the server is `tutti run --open`, which has no members and no leader. */
   readonly isStandalone: boolean;
-  /** Whether requests that change something need the API token. */
-  readonly needsToken: boolean;
   /** Null while the node knows no leader. The run may then be out of date. */
   readonly leaderId: string | null;
   /** The members of the cluster, including the responding node. */

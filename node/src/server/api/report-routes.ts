@@ -1,4 +1,4 @@
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyInstance, FastifyReply } from 'fastify';
 import { systemClock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { ReportRenderer } from '../../report/thread/report-renderer.ts';
@@ -6,7 +6,6 @@ import { contentTypes, type DerivedFormat, derivedFormats, type ShownPlan } from
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { shared } from './http/answers.ts';
 import { requireRun, taking } from './http/parameters.ts';
-import { authorizing, type TokenGuard } from './http/token-guard.ts';
 import { taskQueue } from '../../lib/async/task-queue.ts';
 
 /** Supplies the current or last run to the report routes. */
@@ -22,17 +21,13 @@ interface Download {
   readonly bytes: Buffer;
 }
 
-/**
- * Adds `GET /plan` and the downloads `GET /result.html`, `.csv`, `.xml` and `.md`. If a token is set, only requests
- * with that token get the plan. The plan's secrets are always masked.
- */
-export function reportRoutes(server: FastifyInstance, source: ReportSource, guard: TokenGuard): void {
+/** Adds `GET /plan` and the downloads `GET /result.html`, `.csv`, `.xml` and `.md`. The plan's secrets are masked. */
+export function reportRoutes(server: FastifyInstance, source: ReportSource): void {
   const renderer = new ReportRenderer({ clock: systemClock });
   server.addHook('onClose', () => renderer.close());
-  const authorize = authorizing(guard);
   const config = taking('run_id');
 
-  server.get('/plan', { onRequest: authorize, config }, async (request, reply) => {
+  server.get('/plan', { config }, async (request, reply) => {
     const plan = source.plan();
     if (plan === null) throw new TuttiError('RUN_NOT_FOUND', 'there has been no run yet');
     requireRun(request, plan.runId);
@@ -46,28 +41,16 @@ export function reportRoutes(server: FastifyInstance, source: ReportSource, guar
     if (plan?.runId !== runId) return { missing: 'the node that made this report did not have the plan of this run' };
     return { masked: await renderer.maskPlan(plan.text) };
   };
-  const download = (format: DerivedFormat, showsPlan: boolean): (() => Promise<Download>) =>
-    shared(
-      oneAtATime(async () => {
-        const report = await source.report();
-        const plan = showsPlan ? await planOf(report.run.id) : withoutToken;
-        return { runId: report.run.id, bytes: await renderer.render(format, report, plan) };
-      }),
-      systemClock,
-    );
 
   for (const format of derivedFormats) {
-    const forAnyone = download(format, false);
-    const withPlan = format === 'html' ? download(format, true) : forAnyone;
-    const trusted = new WeakSet<FastifyRequest>();
-    // A wrong token is refused and counted as on any other route. Otherwise, this route would allow fast guessing.
-    const onRequest = async (request: FastifyRequest, reply: FastifyReply): Promise<void> => {
-      if (format !== 'html' || (guard.needsToken && request.headers.authorization === undefined)) return;
-      await authorize(request, reply);
-      if (!reply.sent) trusted.add(request);
+    const render = async (): Promise<Download> => {
+      const report = await source.report();
+      const plan = format === 'html' ? await planOf(report.run.id) : withoutPlan;
+      return { runId: report.run.id, bytes: await renderer.render(format, report, plan) };
     };
-    server.get(`/result.${format}`, { onRequest, config }, async (request, reply) => {
-      const { runId, bytes } = await (trusted.has(request) ? withPlan() : forAnyone());
+    const download = shared(oneAtATime(render), systemClock);
+    server.get(`/result.${format}`, { config }, async (request, reply) => {
+      const { runId, bytes } = await download();
       requireRun(request, runId);
       return sendDownload(reply, format, runId, bytes);
     });
@@ -90,7 +73,7 @@ export function sendDownload(
     .send(bytes);
 }
 
-const withoutToken: ShownPlan = { missing: 'this report was requested without the API token' };
+const withoutPlan: ShownPlan = { missing: 'only the HTML report shows the plan' };
 
 /**
  * Lets all calls that arrive during a computation share the next one. `shared` alone would start four computations a

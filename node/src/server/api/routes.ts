@@ -18,7 +18,6 @@ import { badRequest, sendRefusal } from './http/errors.ts';
 import { clusterHealth, nodeState, readiness } from './health.ts';
 import { ignoringQuery, parameter, queryOf, type QueryRule, requireRun, taking } from './http/parameters.ts';
 import { acceptPlans, type SubmittedPlan, submittedPlan } from './submitted-plan.ts';
-import { type TokenGuard, authorizing } from './http/token-guard.ts';
 import { isLoopback } from '../../lib/net/loopback.ts';
 import { formatAddress, isWildcard, parseAddress } from '../../lib/net/address.ts';
 
@@ -34,13 +33,7 @@ export interface RunsBackend extends Pick<ApiBackend, 'runs' | 'region'> {
 }
 
 /** Adds the routes that only a node of a cluster has. */
-export function nodeRoutes(
-  server: FastifyInstance,
-  backend: ApiBackend,
-  guard: TokenGuard,
-  log: Log,
-  clock = systemClock,
-): void {
+export function nodeRoutes(server: FastifyInstance, backend: ApiBackend, log: Log, clock = systemClock): void {
   server.get('/health/cluster', () => clusterHealth(backend));
   server.get('/health', { config: ignoringQuery }, async () => {
     const run = await backend.latestRun();
@@ -68,7 +61,7 @@ export function nodeRoutes(
   answerTogether(server, clock, '/result/local', () =>
     backend.localResult().then((report) => json(report.run.id, report)),
   );
-  server.post('/reload', { onRequest: authorizing(guard) }, async (request, reply) => {
+  server.post('/reload', async (request, reply) => {
     if (Buffer.isBuffer(request.body) && request.body.length > 0)
       throw badRequest('POST /reload reads the plan from its source; to run the plan in this body, use POST /config');
     const reloaded = await backend.reload(whileConnected(reply));
@@ -107,34 +100,32 @@ function answerTogether(
   });
 }
 
-/** Adds the routes that show and control runs. The POST routes need the token, if one is set. */
+/** Adds the routes that show and control runs. */
 export function runRoutes(
   server: FastifyInstance,
   parts: {
     readonly backend: RunsBackend;
     readonly cluster: () => LiveCluster;
-    readonly guard: TokenGuard;
     readonly log: Log;
     readonly clock?: Clock;
   },
 ): void {
-  const { backend, cluster, guard, log, clock = systemClock } = parts;
+  const { backend, cluster, log, clock = systemClock } = parts;
   answerTogether(server, clock, '/run', () =>
     backend.runs.progress().then((progress) => json(progress.runId, progress)),
   );
   answerTogether(server, clock, '/result', () => backend.runs.report().then((report) => json(report.run.id, report)));
   answerTogether(server, clock, '/live', async () => {
     const run = await backend.runs.live();
-    const view: LiveView = { nodeId: backend.status().nodeId, needsToken: guard.needsToken, ...cluster(), run };
+    const view: LiveView = { nodeId: backend.status().nodeId, ...cluster(), run };
     return json(run?.progress.runId ?? null, view);
   });
 
   acceptPlans(server);
-  const authorize = authorizing(guard);
   const requirePlan = (request: FastifyRequest, reply: FastifyReply): Promise<void> =>
     sendRefusal(reply, checkPlanContentType(request.headers['content-type']));
 
-  const withPlan = { onRequest: [authorize, requirePlan], config: taking('file', 'profile') };
+  const withPlan = { onRequest: requirePlan, config: taking('file', 'profile') };
   const editor = new PlanChecker({ clock, idleMs: editorIdleMs });
   server.addHook('onClose', () => editor.close());
   const planOf = async (request: FastifyRequest): Promise<SubmittedPlan & { readonly fileName?: string }> => {
@@ -160,14 +151,14 @@ export function runRoutes(
     return { status: 'valid', warnings };
   });
 
-  server.post('/load', { onRequest: authorize, config: taking('run_id') }, async (request, reply) => {
+  server.post('/load', { config: taking('run_id') }, async (request, reply) => {
     const { runId, change } = loadRequestOf(request);
     await backend.runs.changeLoad({ runId, change }, whileConnected(reply));
     log.info({ run: runId, from: request.ip, ...change }, 'a client has changed the load of this run');
     return { status: 'changed', run_id: runId };
   });
 
-  server.post('/stop', { onRequest: authorize, config: taking('run_id', 'tenant') }, async (request, reply) => {
+  server.post('/stop', { config: taking('run_id', 'tenant') }, async (request, reply) => {
     const stopped = await backend.runs.stop(stopRequestOf(request), whileConnected(reply));
     log.info({ run: stopped.runId, from: request.ip }, 'a client is stopping this run');
     return { stopped: true, run_id: stopped.runId, unconfirmed: stopped.unconfirmed ?? [] };

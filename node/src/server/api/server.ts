@@ -1,13 +1,10 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { systemClock } from '../../lib/clock.ts';
 import type { History } from '../../load/saved-results.ts';
 import { pageRoutes } from '../page/routes.ts';
 import type { ApiBackend } from './backend.ts';
 import { type HttpServer, type HttpServerOptions, startHttpServer } from './http/http-server.ts';
 import { historyRoutes } from './history-routes.ts';
 import { liveCluster, nodeRoutes, runRoutes } from './routes.ts';
-import { authorizing, TokenGuard } from './http/token-guard.ts';
-import { protectReading } from './http/protect-reading.ts';
 import { reportProgress } from './http/slow-transfers.ts';
 import { reportRoutes } from './report-routes.ts';
 import { ownHostNames } from '../../lib/net/host-header.ts';
@@ -21,42 +18,36 @@ export type ApiServer = HttpServer;
 
 export interface ApiOptions extends HttpServerOptions {
   readonly backend: ApiBackend;
-  /** Returns the current token; called for each request. Returns null if no token is required. */
-  readonly token: () => string | null;
-  /** Whether reading needs the token too. Default: false. */
-  readonly protectsReading?: boolean;
   /** Without a history, there is no `GET /runs`. */
   readonly history?: History;
 }
 
 /** Starts the HTTP API of a node. Rejects with ADDRESS_IN_USE or SETTINGS_INVALID if it cannot listen. */
 export function startApi(options: ApiOptions): Promise<ApiServer> {
-  const { backend, token, log } = options;
+  const { backend, log } = options;
   return startHttpServer(options, 'CLUSTER_HEALTH_ADDR', (server) => {
-    const guard = new TokenGuard({ token, clock: systemClock, log });
-    if (options.protectsReading === true) protectReading(server, guard);
     // Without a leader, the client does better to try another node.
     reportProgress(server.server, () => backend.status().leaderId !== null);
-    nodeRoutes(server, backend, guard, log);
+    nodeRoutes(server, backend, log);
     const scheme = options.certificate == null ? 'http' : 'https';
-    runRoutes(server, { backend, guard, log, cluster: () => liveCluster(backend, scheme) });
-    reportRoutes(server, { report: () => backend.runs.report(), plan: () => backend.localPlan() }, guard);
+    runRoutes(server, { backend, log, cluster: () => liveCluster(backend, scheme) });
+    reportRoutes(server, { report: () => backend.runs.report(), plan: () => backend.localPlan() });
     if (options.history !== undefined) historyRoutes(server, options.history);
-    adminRoutes(server, backend, authorizing(guard), log);
+    adminRoutes(server, backend, log);
     pageRoutes(server);
   });
 }
 
 /** Starts the API with the node's settings. `hosts` are the names by which other machines know this machine. */
 export function openApi(node: NodeContext, backend: ApiBackend, hosts: readonly string[]): Promise<ApiServer> {
-  const { healthAddress, apiHostNames, healthAuthEnabled: protectsReading } = node.settings;
+  const { healthAddress, apiHostNames, healthAuthEnabled: guardsMonitoring } = node.settings;
   const ownNames = ownHostNames([healthAddress.host, ...hosts, ...apiHostNames]);
   const { token, history, apiCertificate: certificate } = node;
   return startApi({
     backend,
     ...healthAddress,
     token,
-    protectsReading,
+    guardsMonitoring,
     certificate,
     ownNames,
     history,
@@ -66,13 +57,8 @@ export function openApi(node: NodeContext, backend: ApiBackend, hosts: readonly 
 
 const adminPrefix = '/admin';
 
-/** Serves the admin API of the consensus. `authorize` guards the routes with POST. */
-function adminRoutes(
-  server: FastifyInstance,
-  backend: ApiBackend,
-  authorize: (request: FastifyRequest, reply: FastifyReply) => Promise<void>,
-  log: Log,
-): void {
+/** Serves the admin API of the consensus. */
+function adminRoutes(server: FastifyInstance, backend: ApiBackend, log: Log): void {
   for (const [name, endpoint] of Object.entries(endpoints)) {
     const [method, path] = name.split(' ') as ['GET' | 'POST', string];
     const changes = method === 'POST' && path !== '/read';
@@ -80,7 +66,7 @@ function adminRoutes(
       method,
       url: adminPrefix + path,
       config: path === '/health' || path === '/metrics' ? ignoringQuery : taking(),
-      ...(method === 'POST' && { onRequest: [authorize, requireJson] }),
+      ...(method === 'POST' && { onRequest: requireJson }),
       async handler(request, reply) {
         const { accept = '' } = request.headers;
         const { status, body } = await endpoint(backend.admin(), { body: request.body, accept });

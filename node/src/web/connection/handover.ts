@@ -42,6 +42,14 @@ export interface EncodedHandover {
 
 const parts = { token: 'the API token', plan: 'the plan', files: 'the data files', load: 'the change of the load' };
 
+/** Returns whether a request to this origin is encrypted or stays on this machine. */
+const isPrivate = (origin: string): boolean =>
+  /^(?:https:|http:\/\/(?:127(?:\.\d+){3}|\[::1\]|localhost)(?::|$))/.test(origin);
+
+/** Returns false if the move would take the token from HTTPS or a tunnel to plain HTTP, which the user has not chosen. */
+export const mayCarryToken = (fromOrigin: string, toOrigin: string): boolean =>
+  isPrivate(toOrigin) || !isPrivate(fromOrigin);
+
 /** Encodes the state. The fragment only lists its parts, so that the next page can name any that do not arrive. */
 export function writeHandover(token: string | null, from: string, draft: Draft): EncodedHandover {
   const has: Record<keyof typeof parts, boolean> = {

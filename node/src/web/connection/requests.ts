@@ -42,26 +42,11 @@ export const jsonChange = (path: string, body: object): ApiRequest => ({
 });
 
 /** Sends a request to the page's node. Asks for the token if the node needs one or refuses it. Never rejects. */
-export async function call(apiRequest: ApiRequest, needsToken: boolean, askForToken: AskForToken): Promise<Outcome> {
-  let token = savedToken();
-  for (let mustAsk = needsToken && token === null; ; mustAsk = true) {
-    if (mustAsk) {
-      token = await askForToken(token !== null);
-      saveToken(token);
-      if (token === null) return { kind: 'cancelled' };
-    }
-    const outcome = await send(apiRequest, token);
-    if (outcome !== 'unauthorized') return outcome;
-  }
-}
-
-async function send({ path, body, headers }: ApiRequest, token: string | null): Promise<Outcome | 'unauthorized'> {
+export async function call({ path, body, headers }: ApiRequest, askForToken: AskForToken): Promise<Outcome> {
   try {
-    const response = await request(path, token, {
-      ...(body !== undefined && { method: 'POST', body }),
-      headers: { ...headers },
-    });
-    if (response.status === 401) return 'unauthorized';
+    const options = { ...(body !== undefined && { method: 'POST', body }), headers: { ...headers } };
+    const response = await requestWithToken(path, options, askForToken);
+    if (response === null) return { kind: 'cancelled' };
     if (!response.ok) return { kind: 'failed', ...(await errorOf(response)) };
     return { kind: 'done', body: (await response.json()) as ResponseBody };
   } catch {
@@ -70,17 +55,28 @@ async function send({ path, body, headers }: ApiRequest, token: string | null): 
   }
 }
 
-/**
- * Downloads a file from the page's node. Resolves with the file or an error message. It never asks for the token, but
- * sends the token if the page has it, because the HTML report then includes the plan.
- */
-export async function download(path: string): Promise<Blob | string> {
+/** Downloads a file from the page's node, and asks for the token as `call` does. Resolves with the file or an error message. */
+export async function download(path: string, askForToken: AskForToken): Promise<Blob | string> {
   try {
-    let response = await request(path, savedToken());
-    if (response.status === 401) response = await request(path, null);
+    const response = await requestWithToken(path, {}, askForToken);
+    if (response === null) return 'it needs the API token';
     return response.ok ? await response.blob() : (await errorOf(response)).message;
   } catch {
     return 'the node did not respond';
+  }
+}
+
+/** Repeats a request until the node accepts the token. Resolves with null if the user enters none. */
+async function requestWithToken(
+  path: string,
+  options: RequestInit,
+  askForToken: AskForToken,
+): Promise<Response | null> {
+  for (let token = savedToken(); ; saveToken(token)) {
+    const response = await request(path, token, options);
+    if (response.status !== 401) return response;
+    token = await askForToken(token !== null);
+    if (token === null) return null;
   }
 }
 

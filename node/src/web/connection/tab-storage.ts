@@ -1,5 +1,5 @@
 import { orNull } from '../../lib/or-null.ts';
-import { type Draft, type Handover, readDraft, readHandover, writeHandover } from './handover.ts';
+import { type Draft, type Handover, mayCarryToken, readDraft, readHandover, writeHandover } from './handover.ts';
 
 /** Keeps the token and the draft for as long as the tab is open, and carries them to another node. */
 
@@ -37,7 +37,8 @@ export function arrive(): Handover {
 
 /** Opens the page of the node at `origin` in place of this one. */
 export function moveTo(origin: string, from: string, draft: Draft): void {
-  const { fragment, windowName } = writeHandover(savedToken(), from, draft);
+  const token = mayCarryToken(location.origin, origin) ? savedToken() : null;
+  const { fragment, windowName } = writeHandover(token, from, draft);
   window.name = windowName;
   location.replace(`${origin}/${location.search}#${fragment}`);
 }

@@ -11,6 +11,6 @@ export interface Controls {
   readonly note: (runId: string, texts: readonly string[]) => void;
   /** Resolves when the page shows the node's current state. */
   readonly refresh: () => Promise<void>;
-  /** Fetches a path, and asks for the token only if the node refuses the request without it. */
-  readonly read: (path: string) => Promise<Outcome>;
+  /** Resolves with a file of the node, or with an error message. */
+  readonly download: (path: string) => Promise<Blob | string>;
 }

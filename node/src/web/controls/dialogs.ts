@@ -81,12 +81,9 @@ export interface TokenQuestion {
   readonly answer: (token: string | null) => void;
 }
 
-export function TokenDialog(props: TokenQuestion & { readonly isStandalone: boolean }): ComponentChild {
-  const { wasRefused, answer, isStandalone } = props;
+export function TokenDialog({ wasRefused, answer }: TokenQuestion): ComponentChild {
   const [token, setToken] = useState('');
-  const source = isStandalone
-    ? 'The part after #token= in the address that tutti run printed.'
-    : 'The value of API_AUTH_TOKEN on the nodes.';
+  const source = 'API_AUTH_TOKEN of the nodes, or the part after #token= in the address that tutti run printed.';
   const onSubmit = (): Promise<null> => {
     answer(token.trim());
     return Promise.resolve(null);

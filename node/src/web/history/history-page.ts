@@ -34,7 +34,7 @@ function KeptRunView({ name, controls }: { readonly name: string; readonly contr
   return h(
     Fragment,
     null,
-    heading(titleOf(report), runFacts(report), h(Downloads, { runId: report.run.id, pathOf })),
+    heading(titleOf(report), runFacts(report), h(Downloads, { runId: report.run.id, pathOf, controls })),
     h(Measurements, { run: { report, progress: {}, recentSteps: [], recentRegions: [] }, isStale: false }),
     h(Events, { report }),
   );

@@ -20,7 +20,7 @@ export function useFetched<Body>(path: string, controls: Controls, refreshMs?: n
     let timer: ReturnType<typeof setTimeout> | undefined;
     let shown = '';
     const read = async (): Promise<void> => {
-      const outcome = await controls.read(path);
+      const outcome = await controls.call({ path });
       if (!isWanted) return;
       if (outcome.kind === 'cancelled')
         return setState({ body: null, problem: 'You need the API token to see the history.' });

@@ -76,7 +76,7 @@ function Heading(props: RunViewProps): ComponentChild {
     h(
       'div',
       { class: 'actions' },
-      hasEnded && h(Downloads, { runId: progress.runId, pathOf }),
+      hasEnded && h(Downloads, { runId: progress.runId, pathOf, controls }),
       canChange && h('button', { onClick: () => controls.edit({ form: 'load' }) }, 'Change load'),
       canStop && h('button', { class: 'stop', onClick: () => setStopping(true) }, 'Stop'),
       hasEnded && h('button', { class: 'primary', onClick: () => void openPlan(props, []) }, 'New run'),

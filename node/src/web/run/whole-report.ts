@@ -20,7 +20,8 @@ export function useWholeReport({ report, progress: { runId } }: ShownRun, isWant
     let isCurrent = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
     const read = async (): Promise<void> => {
-      const file = await download(`/result?run_id=${encodeURIComponent(runId)}`);
+      // If the token is refused, the live view asks for it.
+      const file = await download(`/result?run_id=${encodeURIComponent(runId)}`, () => Promise.resolve(null));
       const fetched =
         typeof file === 'string'
           ? file

@@ -106,7 +106,7 @@ async function refuseTests(deployer: Deployer, say: Say): Promise<void> {
 async function rollHalfUpgraded(deployer: Deployer, { run }: RunReport, say: Say): Promise<void> {
   const { cloud, world } = deployer;
   const { machines } = world;
-  const client = new ClusterClient(machines, new AbortController().signal);
+  const client = new ClusterClient(world, new AbortController().signal);
   const { cluster_id: clusterId } = (await client.all())[0]!.health;
   const [restarted, stopped] = machines.names.map((name) => machines.get(name));
   await Promise.all([restarted!.stop(), stopped!.stop()]);

@@ -94,8 +94,7 @@ export function start(
   plan = planFile,
 ): FakeContext & { readonly code: Promise<number> } {
   const pause = (): Promise<void> => Promise.resolve(storage.objects.size > 0 ? putResult() : undefined);
-  const secrets = { read: () => Promise.resolve('the-token\n') };
-  const fake = fakeContext({ own, storage, tunnels: nodes.tunnels, secrets, pause, logging: logsOf({}), ...parts });
+  const fake = fakeContext({ own, storage, tunnels: nodes.tunnels, pause, logging: logsOf({}), ...parts });
   const context = { ...fake.context, printer: { ...fake.context.printer, json: options.json !== false } };
   return { ...fake, code: run.run(context, [plan], { ...flags, ...options }) };
 }

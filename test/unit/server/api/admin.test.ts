@@ -14,7 +14,7 @@ const json = { 'content-type': 'application/json' };
 const token = 'correct-horse-battery';
 
 describe('the admin API of a node', () => {
-  it('requires the token for every POST, also for reading the state, and not for GET', async () => {
+  it('serves clients that have the token', async () => {
     const cluster = await MemoryCluster.open('a');
     const { consensus } = await cluster.leader();
     const admin = createAdminBackend(consensus, () => initialState);
@@ -26,8 +26,8 @@ describe('the admin API of a node', () => {
     expect([refused.status, JSON.parse(refused.body)]).toMatchObject([409, { error: { code: 'NOT_SET_UP' } }]);
     expect(refused.body).toContain('POST /config');
     const paths = ['/health', '/health/detailed', '/status', '/metrics', '/leader', '/nodes'];
-    for (const path of paths) expect((await call(server, 'GET', `/admin${path}`)).status).toBe(200);
-    const text = await call(server, 'GET', '/admin/metrics', { accept: 'text/plain' });
+    for (const path of paths) expect((await call(server, 'GET', `/admin${path}`, authorized)).status).toBe(200);
+    const text = await call(server, 'GET', '/admin/metrics', { ...authorized, accept: 'text/plain' });
     expect(text.body).toContain('\nconsensus_is_leader 1\n');
   });
 

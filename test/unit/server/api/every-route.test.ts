@@ -7,6 +7,7 @@ import { silentLog } from '../../../../node/src/lib/log.ts';
 import type { LiveRun, RunProgress } from '../../../../node/src/load/result/progress.ts';
 import { History } from '../../../../node/src/load/history/history.ts';
 import type { ApiBackend } from '../../../../node/src/server/api/backend.ts';
+import { startHttpServer } from '../../../../node/src/server/api/http/http-server.ts';
 import { type ApiServer, startApi } from '../../../../node/src/server/api/server.ts';
 import type { LocalRuns } from '../../../../node/src/server/standalone/local-runs.ts';
 import { startPageServer } from '../../../../node/src/server/standalone/page-server.ts';
@@ -40,19 +41,19 @@ function backendWithRun(runs: Partial<ApiBackend['runs']> = {}): ApiBackend {
   return { ...backend, localRun: () => ({ runId, state: 'running', acknowledged: true }) };
 }
 
+const place = { host: '127.0.0.1', port: 0, ownNames: new Set<string>(), log: silentLog };
 const opened: ApiServer[] = [];
 afterEach(() => Promise.all(opened.splice(0).map((server) => server.close())));
 
-async function startNode(protectsReading: boolean, backend = backendWithRun()): Promise<ApiServer> {
-  const place = { host: '127.0.0.1', port: 0, ownNames: new Set<string>(), log: silentLog };
-  opened.push(await startApi({ ...place, backend, protectsReading, history, token: () => 'right' }));
+async function startNode(guardsMonitoring: boolean, backend = backendWithRun()): Promise<ApiServer> {
+  opened.push(await startApi({ ...place, backend, guardsMonitoring, history, token: () => 'right' }));
   return opened.at(-1)!;
 }
 
 async function startStandalone(): Promise<ApiServer> {
   const backend = backendWithRun();
   const runs = { ...backend.runs, plan: () => backend.localPlan() } as unknown as LocalRuns;
-  const page = await startPageServer(runs, history, silentLog, true);
+  const page = await startPageServer(runs, history, silentLog);
   opened.push({ address: { host: '127.0.0.1', port: Number(new URL(page.url).port) }, close: () => page.close() });
   return opened.at(-1)!;
 }
@@ -78,24 +79,41 @@ it('docs/reference/api.md names every route of a node', slow, async () => {
   expect(named.filter((route) => !page.includes(route))).toEqual([]);
 });
 
-describe('with HEALTH_AUTH_ENABLED', slow, () => {
-  it.each([
-    ['a node', () => startNode(true), ['/', '/health', '/health/cluster', '/page/icon.svg', '/ready']],
-    ['tutti run --open', startStandalone, ['/', '/page/icon.svg']],
-  ])(
-    '%s answers only health checks and serves only the files of the page without the token',
-    async (_, start, open) => {
-      const answered = new Set<string>();
-      let server = await start();
-      for (const [index, [method, path]] of (await routesOf(start)).entries()) {
-        // A server delays its refusals after the fifth.
-        if (index % 5 === 0) server = await start();
-        if ((await call(server, method, path)).status !== 401) answered.add(path);
-      }
-      expect([...answered].sort()).toEqual(open);
-    },
-  );
+describe('with a token', slow, () => {
+  const page = ['/', '/page/icon.svg'];
+  const probes = ['/health', '/health/cluster', '/ready'];
 
+  it.each([
+    ['a node', () => startNode(false), [...page, ...probes, '/metrics']],
+    ['a node with HEALTH_AUTH_ENABLED', () => startNode(true), [...page, ...probes]],
+    ['tutti run --open', startStandalone, page],
+  ])('%s answers only on its short list of routes without it', async (_, start, open) => {
+    const routes = await routesOf(start);
+    const answered = new Set<string>();
+    for (const [method, path] of routes)
+      if ((await call(opened.at(-1)!, method, path)).status !== 401) answered.add(path);
+    expect([...answered].sort()).toEqual(open.toSorted());
+  });
+
+  it('a route that asks for nothing needs it too', async () => {
+    const server = await startHttpServer({ ...place, token: () => 'right' }, 'ADDR', (routes) => {
+      routes.get('/new', () => ({}));
+    });
+    opened.push(server);
+    expect((await call(server, 'GET', '/new')).status).toBe(401);
+    expect((await call(server, 'GET', '/new', token)).status).toBe(200);
+  });
+
+  it('the details of health stay open, and clients without it lock nobody out', async () => {
+    const server = await startNode(false);
+    expect((await call(server, 'GET', '/health/cluster')).body).toContain('"node_id":"a"');
+    const refusals = await Promise.all(Array.from({ length: 20 }, () => call(server, 'GET', '/result')));
+    expect(new Set(refusals.map(({ status }) => status))).toEqual(new Set([401]));
+    expect((await call(server, 'GET', '/result', token)).status).toBe(200);
+  });
+});
+
+describe('with HEALTH_AUTH_ENABLED', slow, () => {
   it('health checks learn nothing, the token shows all, and a wrong one is refused', { tags: 'long' }, async () => {
     const server = await startNode(true);
     expect(await call(server, 'GET', '/ready')).toEqual({ status: 200, body: '{"ready":true}' });

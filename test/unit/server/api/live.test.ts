@@ -11,7 +11,7 @@ afterEach(closeServers);
 const json = { 'content-type': 'application/json' };
 
 describe('GET /live', () => {
-  it('answers without a leader and without the token, and says where a browser finds the other nodes', async () => {
+  it('answers without a leader, and says where a browser finds the other nodes', async () => {
     const peer = (nodeId: string, address: string, apiAddress: string) => ({
       address,
       expectedId: nodeId,
@@ -27,9 +27,9 @@ describe('GET /live', () => {
       peer('e', '[2001:db8::5]:7000', '[::]:8080'),
       peer('f', '192.0.2.6:7000', ''),
     ] as unknown as ReturnType<ApiBackend['peers']>;
-    const server = await start({ ...fakeBackend({ status: { leaderId: null } }), peers: () => peers }, 'secret');
+    const server = await start({ ...fakeBackend({ status: { leaderId: null } }), peers: () => peers });
     const view = JSON.parse((await call(server, 'GET', '/live')).body) as LiveView;
-    expect(view).toMatchObject({ nodeId: 'a', leaderId: null, needsToken: true, isStandalone: false, run: null });
+    expect(view).toMatchObject({ nodeId: 'a', leaderId: null, isStandalone: false, run: null });
     expect(view.members.map(({ url }) => url)).toEqual([
       null,
       'http://192.0.2.2:8080',

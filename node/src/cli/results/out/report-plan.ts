@@ -18,11 +18,6 @@ export async function shownPlan(origin: PlanOrigin, runId: string): Promise<Show
     return answer.run_id === runId ? { masked: answer.plan } : { missing: 'the node had the plan of another run' };
   } catch (thrown) {
     if (!(thrown instanceof TuttiError)) throw thrown;
-    return { missing: whyMissing(thrown) };
+    return { missing: `the cluster did not provide it (${thrown.code})` };
   }
-}
-
-function whyMissing(error: TuttiError): string {
-  if (error.code === 'UNAUTHORIZED') return 'the cluster shows it only with its API token; set API_AUTH_TOKEN';
-  return `the cluster did not provide it (${error.code})`;
 }

@@ -2,6 +2,7 @@ import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import fastify, { type FastifyInstance } from 'fastify';
+import { systemClock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { visibleJson } from '../../../lib/escape/json.ts';
 import type { Log } from '../../../lib/log.ts';
@@ -10,9 +11,11 @@ import { limitConnections } from '../../../lib/net/limit-connections.ts';
 import { limitAnswers, maxAnswerBytes } from './answers.ts';
 import { answerBrokenRequest, answerUnknownExpectation, errorBody, errorHandler, sendRefusal } from './errors.ts';
 import { checkHost, checkOrigin } from './access.ts';
+import { guardRoutes } from './guard-routes.ts';
 import { type ApiCertificate, httpOrHttps, httpsHost, serveSecurely } from './https.ts';
 import { refuseUnknownParameters } from './parameters.ts';
 import { limitStalledBodies } from './slow-transfers.ts';
+import { TokenGuard } from './token-guard.ts';
 
 /** The largest plan that the parser accepts. */
 const maxBodyBytes = 1024 * 1024;
@@ -35,6 +38,10 @@ export interface HttpServerOptions {
   readonly port: number;
   /** The host names of this machine. IP addresses are always accepted. */
   readonly ownNames: ReadonlySet<string>;
+  /** Returns the current token; called for each request. Returns null if no token is required. */
+  readonly token: () => string | null;
+  /** Whether `/metrics` and the details of health need the token too. Default: false. */
+  readonly guardsMonitoring?: boolean;
   /** Without a certificate, the server uses plain HTTP. */
   readonly certificate?: ApiCertificate | null;
   readonly log: Log;
@@ -55,16 +62,17 @@ const noSchemas = (): never => {
 };
 
 /**
- * Starts an HTTP server that refuses requests with a foreign Host or Origin, and stays reachable however many clients
- * there are. `setting` names the setting that contains the address. Rejects with ADDRESS_IN_USE or SETTINGS_INVALID if
- * the server cannot listen.
+ * Starts an HTTP server that refuses requests without the token or with a foreign Host or Origin, and stays reachable
+ * however many clients there are. `setting` names the setting that contains the address. Rejects with ADDRESS_IN_USE or
+ * SETTINGS_INVALID if the server cannot listen.
  */
 export async function startHttpServer(
   options: HttpServerOptions,
   setting: string,
   addRoutes: (server: FastifyInstance) => void,
 ): Promise<HttpServer> {
-  const answerError = errorHandler(options.log);
+  const { token, guardsMonitoring = false, log } = options;
+  const answerError = errorHandler(log);
   const { requestTimeoutMs, timeoutCheckMs } = options.limits ?? defaultLimits;
   const server = fastify({
     ...httpOrHttps(options.certificate ?? null, {
@@ -95,6 +103,7 @@ export async function startHttpServer(
         checkOrigin(request.headers.origin, `${request.protocol}://${request.headers.host ?? ''}`),
     );
   });
+  guardRoutes(server, new TokenGuard({ token, clock: systemClock, log }), guardsMonitoring);
   const endConnections = options.certificate == null ? null : serveSecurely(server.server, options.certificate);
   // People read responses with curl, and their terminal would interpret escape sequences in a plan's names.
   server.setReplySerializer((payload) => visibleJson(JSON.stringify(payload)));

@@ -1,9 +1,7 @@
-import type { FastifyReply, FastifyRequest } from 'fastify';
 import { type Clock, sleepUntil } from '../../../lib/clock.ts';
 import { LogThrottle } from '../../../lib/log-throttle.ts';
 import type { Log } from '../../../lib/log.ts';
 import { checkToken, type RequestRefusal } from './access.ts';
-import { sendRefusal } from './errors.ts';
 
 /** People mistype, and scripts start with an old token, so the first refusals for an address are sent without delay. */
 const promptRefusals = 5;
@@ -50,10 +48,6 @@ export class TokenGuard {
     this.#throttle = new LogThrottle(options.clock);
   }
 
-  get needsToken(): boolean {
-    return this.#options.token() !== null;
-  }
-
   /** Resolves with why the request is refused, or with null. Never rejects. */
   async check({ authorization, from, asked }: GuardedRequest): Promise<RequestRefusal> {
     const { token, clock, log } = this.#options;
@@ -67,6 +61,8 @@ export class TokenGuard {
     const line = `refused ${asked} from ${from}, which did not send the right API token`;
     const repeated = this.#throttle.record(line);
     if (repeated !== null) log.warn({ from }, `${line}${repeated.ending}`);
+    // A request without a token guesses nothing, and must not lock out the clients that share its proxy or tunnel.
+    if (authorization === undefined) return refusal;
     const answeredMs = this.#record(from, nowMs);
     if (answeredMs > nowMs) await sleepUntil(clock, answeredMs);
     return refusal;
@@ -90,14 +86,3 @@ const tooMany: RequestRefusal = {
   status: 429,
   message: 'too many requests without the right token from this address; correct the token, and try again in a second',
 };
-
-/** Returns a hook that refuses requests without the token, if one is set. */
-export function authorizing(guard: TokenGuard): (request: FastifyRequest, reply: FastifyReply) => Promise<void> {
-  return async (request, reply) => {
-    const asked = `${request.method} ${request.routeOptions.url ?? ''}`;
-    await sendRefusal(
-      reply,
-      await guard.check({ authorization: request.headers.authorization, from: request.ip, asked }),
-    );
-  };
-}
