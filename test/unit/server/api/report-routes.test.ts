@@ -32,8 +32,8 @@ describe('a download', slow, () => {
     expect([status, body]).toEqual([404, expect.stringContaining('RUN_NOT_FOUND')]);
   });
 
-  it('has the content, the type and the name of its format, and needs no token', { tags: 'long' }, async () => {
-    const { address } = await start(backend(), 'right');
+  it('has the content, the type and the name of its format', { tags: 'long' }, async () => {
+    const { address } = await start(backend());
     for (const [format, type] of [
       ['csv', 'text/csv'],
       ['xml', 'application/xml'],
@@ -67,8 +67,7 @@ describe('a download', slow, () => {
       return null;
     });
     const answers = Array.from({ length: 20 }, () => call(server, 'GET', '/result.html'));
-    // Each request reads the token twice: whether one is set, and which.
-    await vi.waitFor(() => expect(arrived).toBe(40), slow);
+    await vi.waitFor(() => expect(arrived).toBe(20), slow);
     first.resolve(report);
     expect(new Set((await Promise.all(answers)).map(({ status }) => status))).toEqual(new Set([200]));
     expect(asked.mock.calls.length).toBeLessThanOrEqual(3);
