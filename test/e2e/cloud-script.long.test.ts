@@ -20,6 +20,7 @@ let nodes: FakeNodes;
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'tutti-cloud-'));
   google = await FakeGoogleCloud.start();
+  google.secrets.set(stackOutputs.apiToken!, ['the-token']);
   nodes = await FakeNodes.start(Object.fromEntries(stackOutputs.nodes.map(({ id, instance }) => [instance, id])));
   for (const { instance, zone } of stackOutputs.nodes)
     google.machines.push({ name: instance, zone, labels, status: 'RUNNING' });
