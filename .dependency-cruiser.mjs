@@ -55,7 +55,7 @@ const pureLoad = `load/${pureFolders}/`;
 /** node/src/load/plan/README.md says what each of them is for. */
 const planEntries = [
   'plan|limits|statuses|step-classes|mistake|warning',
-  'steps|flow|secrets|schedules|estimates|describe-load|thresholds|metrics|monitoring|splits',
+  'steps|flow|secrets|schedules|estimates|request-limit|describe-load|thresholds|metrics|monitoring|splits',
   'plan-files|rows|found-rows|row-times|grpc-messages|reflection',
   'text|document|raw-values|stored',
 ].map((names) => `(${names})`);

@@ -71,10 +71,6 @@ export function identityProblems(plan: Plan, setting: string | null): readonly s
 export const googleAudiencesIn = (plan: Plan): readonly string[] =>
   [plan, ...sequencesOf(plan)].flatMap(({ auth }) => (auth?.type === 'google' ? auth.audience : []));
 
-/** Returns whether the nodes have to sign tokens for a plan. */
-export const needsSigning = (plan: Plan): boolean =>
-  [plan, ...sequencesOf(plan)].some(({ auth }) => auth?.type === 'google' && auth.selfSigned === true);
-
 /** Returns why nodes that may read the metrics of these projects would refuse the plan. */
 export function projectProblems({ monitoring }: Plan, monitored: readonly string[]): readonly string[] {
   const project = monitoring?.googleProject;

@@ -27,7 +27,7 @@ import { metricsNeeds, nodeRoles } from './google-metrics.ts';
 import { liveBucketOf } from './outputs.ts';
 import { apisOf } from './plan/apis.ts';
 import { planCluster } from './plan/cluster-plan.ts';
-import { withMonitoredProjects } from './plan/monitoring.ts';
+import { withRoles } from './plan/monitoring.ts';
 import { poolNetworkOf } from './plan/pool-network.ts';
 import { maxRunSecs, sleepsWhenIdle } from './plan/runtime.ts';
 import { fullSecretName, keysSecretOf } from './plan/secrets.ts';
@@ -230,7 +230,7 @@ function layFoundation(
       return all([results.bucketName, derived(config.settings)]).apply(([resultsBucket]) => ({
         ...setup,
         resultsBucket,
-        given: withMonitoredProjects(metrics.given, config.monitoredProjects),
+        given: withRoles(metrics.given, config),
       }));
     },
     requestTest: (after) => {

@@ -1,8 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { headlineOf } from '../../node/src/load/judgement.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { openServer } from '../integration/load/generator/run-iterations.ts';
-import { startGoogle } from '../support/google-doors/credentials.ts';
+import { type FakeGoogle, startGoogle } from '../support/google-doors/credentials.ts';
 import { startIap } from '../support/google-doors/iap.ts';
 import { expectCompleted } from './support/completed-run.ts';
 import { clusterForTest } from './support/for-test.ts';
@@ -84,4 +86,66 @@ it('a cluster gets through IAP, and names it when it is refused', async () => {
   expect(refused.totals.errors).toEqual({ client_error: iap.refused.length });
   expect(refused.scenarios[0]!.steps[0]!.errorReasons?.client_error).toContain('Identity-Aware Proxy');
   expect(open.seen).toEqual([]);
+});
+
+/** Refuses the first requests to sign, as Google does until a new role has taken effect. */
+const refuseAtFirst = (google: FakeGoogle, count: number): void =>
+  void Object.defineProperty(google, 'maySign', { get: () => google.calls.length > count });
+
+const withUsers = (text: string): string => text.replace('model: rps, target: 10', 'model: concurrent, users: 2');
+const allowing = (auth: string, perSecond: number): string =>
+  auth.replace(' }', `, maxRequestsPerSecond: ${perSecond} }`);
+
+it('tutti run waits for a new right to sign, and aborts users that send more than auth allows', async () => {
+  const { google, iap, environment, auth, folder } = await prepare();
+  refuseAtFirst(google, 1);
+  const file = planFile(folder, withUsers(planText(iap.url, `duration: 40s, ${allowing(auth, 2)}`)));
+  const args = ['run', file, '--json', '--metrics-addr', 'none'];
+  const { code, stdout, stderr } = await tutti(args, { ...environment, PLAN_GOOGLE_ROLE_WAIT_SECS: '600' });
+  expect(stderr).toMatch(/waiting for a new role to take effect: .*signJwt failed/);
+  const { run, totals } = JSON.parse(stdout) as RunReport;
+  expect([code, run.ended]).toEqual([123, expect.stringMatching(/^the run sent .*raise auth.maxRequestsPerSecond$/)]);
+  expect([totals.requests, totals.failedRequests]).toEqual([iap.admitted.length, 0]);
+  expect(run.durationMs).toBeLessThan(40_000);
+});
+
+it(
+  'a cluster waits for a new right to sign beyond its own timeout, and aborts such users',
+  { tags: 'soak' },
+  async () => {
+    const { google, iap, environment, auth } = await prepare();
+    refuseAtFirst(google, 6);
+    const cluster = await clusterForTest(3);
+    const settings = { ...environment, PLAN_GOOGLE_ROLE_WAIT_SECS: '600', CLUSTER_CONFIG_TIMEOUT_SECS: '15' };
+    for (const { id } of cluster.members) cluster.startNode(id, {}, settings);
+    await cluster.wellFormed();
+    await cluster.submit(withUsers(planText(iap.url, `duration: 40s, ${allowing(auth, 2)}`)), 'signed');
+    await cluster.runReaches('aborted');
+    const { run, totals } = await cluster.client.get<RunReport>('/result');
+    expect([run.state, run.ended]).toEqual(['aborted', expect.stringContaining('raise auth.maxRequestsPerSecond')]);
+    expect([totals.requests, totals.failedRequests, google.calls.length]).toEqual([iap.admitted.length, 0, 9]);
+  },
+);
+
+it("neither a run nor a search takes the quota of IAP for the target's limit", async () => {
+  const { iap, environment, auth, folder } = await prepare();
+  iap.quotaPerSecond = 20;
+  const text = planText(iap.url, `duration: 10s, ${auth}`);
+  const file = planFile(folder, text.replace('target: 10', 'stages: [{ target: 150, duration: 10s }]'));
+  const [ran, searched] = await Promise.all([
+    tutti(['run', file, '--json', '--metrics-addr', 'none'], environment),
+    tutti(['capacity', file, '--json', '--min', '50', '--max', '100', '--duration', '5s'], environment),
+  ]);
+  const report = JSON.parse(ran.stdout) as RunReport;
+  expect(report.scenarios[0]!.steps[0]!.overIapQuota).toBe(report.totals.errors.client_error);
+  expect([report.held, report.episodes?.filter(({ figures }) => 'failedShare' in figures) ?? []]).toEqual([
+    undefined,
+    [],
+  ]);
+  expect(headlineOf(report).notes.join()).toContain("does not show the target's limit");
+  expect(JSON.parse(searched.stdout)).toMatchObject({
+    outcome: 'aborted',
+    limit: null,
+    reason: expect.stringContaining('IAP') as string,
+  });
 });

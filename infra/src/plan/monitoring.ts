@@ -4,9 +4,18 @@ import type { GivenSettings } from './node-settings.ts';
 /** The role that the nodes need on each of tutti:monitoredProjects. */
 export const monitoringRole = 'roles/monitoring.viewer';
 
-/** Adds the settings that let plans read the metrics of these projects. A stack without any gets nothing new. */
-export function withMonitoredProjects(given: GivenSettings, projects: readonly string[] = []): GivenSettings {
-  if (projects.length === 0) return given;
-  const added = { PLAN_GOOGLE_PROJECTS: projects.join(), PLAN_GOOGLE_ROLE_WAIT_SECS: String(googleRoleWaitSecs) };
+/** The keys of a stack that give its nodes roles for plans. */
+interface Roles {
+  readonly monitoredProjects?: readonly string[] | undefined;
+  readonly signTokens?: boolean | undefined;
+}
+
+/** Adds the settings that let plans use these roles, and wait for them. A stack without any gets nothing new. */
+export function withRoles(given: GivenSettings, { monitoredProjects = [], signTokens }: Roles): GivenSettings {
+  if (monitoredProjects.length === 0 && signTokens !== true) return given;
+  const added = {
+    ...(monitoredProjects.length > 0 && { PLAN_GOOGLE_PROJECTS: monitoredProjects.join() }),
+    PLAN_GOOGLE_ROLE_WAIT_SECS: String(googleRoleWaitSecs),
+  };
   return { settings: { ...given.settings, ...added }, secretSettings: given.secretSettings };
 }

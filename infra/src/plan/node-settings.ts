@@ -9,10 +9,8 @@ export interface GivenSettings {
 const refusals: readonly (readonly [names: RegExp, why: string])[] = [
   [/^PLAN_ENV/, 'give plans a variable with --env NAME (tutti:env)'],
   [/^PLAN_SECRETS_DIR$/, 'give plans a secret with --secret NAME=FILE (tutti:secrets)'],
-  [
-    /^PLAN_GOOGLE_(PROJECTS|ROLE_WAIT_SECS)$/,
-    'list the projects in tutti:monitoredProjects, which also grants the role',
-  ],
+  [/^PLAN_GOOGLE_PROJECTS$/, 'list the projects in tutti:monitoredProjects, which also grants the role'],
+  [/^PLAN_GOOGLE_ROLE_WAIT_SECS$/, 'with tutti:monitoredProjects or tutti:signTokens, the nodes wait for their roles'],
   [/^SAMPLES_/, 'nothing fetches samples from the nodes, so they would be deleted with the stack'],
   [/^SOURCE_ADDRESSES$/, 'each node has one address; for more addresses, add nodes with tutti:loadNodesPerRegion'],
   [/^METRICS_ADDR$/, 'push the metrics with OTLP_ENABLED, or read /metrics through tutti cloud tunnel'],

@@ -33,6 +33,7 @@ export {
 } from './history/kept-run.ts';
 
 // A search for the capacity asks `nextOf` for a rate, runs it and calls `judgeRun`, until `nextOf` has a conclusion.
+export { allowedRates } from './judge/capacity/allowed-rates.ts';
 export type { Capacity, Conclusion, PlannedRun, SearchLimits, SearchRun } from './judge/capacity/capacity.ts';
 export { evidentOverload, judgeRun } from './judge/capacity/judge-run.ts';
 export {

@@ -107,6 +107,6 @@ export const planSecretsSettings = {
     'PLAN_GOOGLE_ROLE_WAIT_SECS',
     wholeNumber(0, 3600).default(0),
     '0',
-    'For how long after this process has started a run waits if Cloud Monitoring refuses access. A new role takes minutes to apply.',
+    'For how long after this process has started a run waits if Google refuses to sign a token or to show metrics. A new role takes minutes to apply.',
   ),
 } satisfies Record<string, Setting>;

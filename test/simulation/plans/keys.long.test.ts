@@ -14,7 +14,8 @@ const notGenerated: Record<string, string> = {
     'config.allowLost config.pool config.showBodies config.traceUrl metadata metrics.query monitoring standby',
   'the trial "split" adds them, and compares the requests': 'config.defaultSplits config.splitBy',
   'the model lacks them': `auth.audience auth.clientId auth.clientSecret auth.form auth.scope auth.tokenUrl config.workers
-    auth.header auth.selfSigned data.encoding load.cycleDuration load.eveningDeclineRatio load.mid load.midDeclineRatio load.midSustainRatio
+    auth.header auth.maxRequestsPerSecond auth.selfSigned
+    data.encoding load.cycleDuration load.eveningDeclineRatio load.mid load.midDeclineRatio load.midSustainRatio
     load.morningRampRatio load.peakSustainRatio step.assertions.max step.assertions.xpath step.request.resources.hosts`,
   'the tests of imported logs check them': 'step.assertions.logged step.request.rawPath',
   'they choose what a threshold judges': `thresholds.each thresholds.error thresholds.from thresholds.only thresholds.outcome

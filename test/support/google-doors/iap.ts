@@ -36,6 +36,8 @@ export interface Iap {
   readonly revoked: Set<string>;
   /** Whether the account has the role that admits it. */
   hasRole: boolean;
+  /** How many requests it admits in each second, in place of the project's quota for a minute. */
+  quotaPerSecond: number;
 }
 
 /**
@@ -48,6 +50,7 @@ export async function startIap({
   signInUrl,
   respond = (_, response) => response.end(),
 }: IapOptions): Promise<Iap> {
+  const used = new Map<number, number>();
   const handle = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const { headers, url: path = '' } = request;
     const refuse = (status: number, more = {}): void => {
@@ -59,6 +62,9 @@ export async function startIap({
     if (token === undefined) return refuse(302, { location: signInUrl });
     if (iap.revoked.has(token) || !(await isValid(token, `${iap.url}/*`))) return refuse(401);
     if (!iap.hasRole) return refuse(403);
+    const second = Math.floor(performance.now() / 1_000);
+    used.set(second, (used.get(second) ?? 0) + 1);
+    if (used.get(second)! > iap.quotaPerSecond) return refuse(429);
     iap.admitted.push({ path, token, headers });
     respond(request, response);
   };
@@ -72,7 +78,7 @@ export async function startIap({
     for (const socket of sockets) socket.destroy();
   });
   const url = `${tls === undefined ? 'http' : 'https'}://${at.host}:${(server.address() as AddressInfo).port}`;
-  const iap: Iap = { url, admitted: [], refused: [], revoked: new Set(), hasRole: true };
+  const iap: Iap = { url, admitted: [], refused: [], revoked: new Set(), hasRole: true, quotaPerSecond: Infinity };
   return iap;
 }
 

@@ -71,7 +71,7 @@ it.each([
   ['monitoredProjects=[123456789012]', 'tutti:monitoredProjects[0]: must be the id of a project'],
   ['monitoredProjects=["a-project,b-project"]', 'must be the id of a project'],
   ['settings.PLAN_GOOGLE_PROJECTS=shop-project', 'list the projects in tutti:monitoredProjects'],
-  ['settings.PLAN_GOOGLE_ROLE_WAIT_SECS=3600', 'list the projects in tutti:monitoredProjects'],
+  ['settings.PLAN_GOOGLE_ROLE_WAIT_SECS=3600', 'the nodes wait for their roles'],
 ])('refuses %s', (text, message) => expect(() => configWith(text)).toThrow(message));
 
 it('checks the right to grant the role in another project, or else leaves the role to the user', async () => {

@@ -6,6 +6,7 @@ import { definitionOf } from '../../../infra/src/cloud/stacks/flags.ts';
 import type { StackConfig } from '../../../infra/src/config/schema.ts';
 import { existingAccountNotes } from '../../../infra/src/existing-account.ts';
 import { checkCloudPlan, provisionsOf } from '../../../infra/src/plan-file.ts';
+import { allowedMsOf } from '../../../node/src/cli/temporary-cluster/cluster.ts';
 import { planOf } from '../load/plan/a-plan.ts';
 import { ofType, stackOf, three, valuesOf } from './stack.ts';
 
@@ -33,6 +34,9 @@ it.each([
   }
   const apis = ofType(graph, 'projects/service:Service').map(({ inputs }) => inputs.service);
   expect(apis.includes('iamcredentials.googleapis.com')).toBe(hasApi);
+  const machines = graph.resources.filter(({ type }) => type.endsWith(':Instance'));
+  const waits = machines.map(({ inputs }) => JSON.stringify(inputs).includes('PLAN_GOOGLE_ROLE_WAIT_SECS=600'));
+  expect(waits).toEqual([hasApi, hasApi, hasApi]);
 });
 
 it('refuses a plan with selfSigned unless the stack signs tokens', async () => {
@@ -45,6 +49,7 @@ scenarios: [{ name: visit, steps: [{ request: { path: / } }] }]`;
   await expect(check(configWith([]))).rejects.toThrow('--set signTokens=true');
   await expect(check(configWith([], { setting: [] }))).rejects.toThrow(`PLAN_GOOGLE_AUDIENCES='${audience}'`);
   await expect(check(configWith(['signTokens=true']))).resolves.toBeDefined();
+  expect(allowedMsOf(loaded.plan) - allowedMsOf(planOf(text.replace(', selfSigned: true', '')))).toBe(600_000);
 });
 
 it('says which roles are left to the user, and checks the right to grant the others', () => {

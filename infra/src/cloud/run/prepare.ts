@@ -158,6 +158,9 @@ export function describeRun(prepared: PreparedRun, isKept: boolean): readonly st
           `metrics  grants the nodes ${monitoringRole} on ${monitoredProjects.join(', ')}, which may delay the load by ${googleRoleWaitSecs / 60} min`,
         ]
       : []),
+    ...(config.serviceAccount === undefined && config.signTokens === true
+      ? [`tokens   lets each node sign as itself, which may delay the load by ${googleRoleWaitSecs / 60} min`]
+      : []),
     cost.usdPerHour === null
       ? `nodes    ${unknownPrice}`
       : `nodes    about ${usd(Math.max(0.01, cost.usdPerHour * likelyHours))} for this run, at ${usd(cost.usdPerHour)} an hour${spotNote(runtime)}`,

@@ -1,5 +1,6 @@
 import { TuttiError } from '../../lib/errors.ts';
 import {
+  allowedRates,
   type Capacity,
   concluded,
   type Conclusion,
@@ -21,6 +22,7 @@ import {
 } from '../../load/editing.ts';
 import { shortRate } from '../../load/figures/run.ts';
 import { InvalidPlanError } from '../../load/parsing.ts';
+import { requestLimitOf } from '../../load/plan/request-limit.ts';
 import { planOf } from '../../load/plan/schedules.ts';
 import { describeThreshold, type Threshold } from '../../load/plan/thresholds.ts';
 import { resultText } from '../../report/capacity/words.ts';
@@ -64,7 +66,7 @@ export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effe
     arrivals: arrivalsInSearch(loaded, loaded.raised),
     ...describeLoads(loaded),
     ...conclusion,
-    ...limits,
+    ...allowedRates(limits, loaded, runs),
     thresholds: (thresholds ?? []).map(describeThreshold),
     ...skippedMonitoringOf(loaded.plan),
     ...(metricNotes?.[0] !== undefined && { metricNotes }),
@@ -82,6 +84,7 @@ export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effe
       usual,
       heldReports,
       accounts,
+      maxRequestsPerSecond: requestLimitOf(plan.plan),
     };
     const overloaded = new AbortController();
     let overload: Overload | null = null;
@@ -100,7 +103,7 @@ export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effe
     return judged;
   };
   for (;;) {
-    const next = nextOf(limits, runs);
+    const next = nextOf(allowedRates(limits, loaded, runs), runs);
     if ('outcome' in next) return resultOf(next);
     await effects.pause(next.pauseMs);
     if (effects.signal.aborted) return resultOf(concluded(runs, 'stopped'));

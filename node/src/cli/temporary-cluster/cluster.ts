@@ -2,6 +2,7 @@ import { type ExitCode, exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
 import { googleRoleWaitSecs, metricsDelayMsOf } from '../../load/plan/monitoring.ts';
 import type { Plan } from '../../load/plan/plan.ts';
+import { needsSigning } from '../../load/plan/request-limit.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 
@@ -109,9 +110,9 @@ const hookMs = 600_000;
 /** Returns the time that the teardown of a plan may take, also after a stop. */
 export const teardownMsOf = ({ teardown }: Plan): number => (teardown === undefined ? 0 : hookMs);
 
-/** A run may wait for a new role before its load, and for the target's last values after it. */
-const monitoringMsOf = (plan: Plan): number =>
-  (plan.monitoring?.googleProject === undefined ? 0 : googleRoleWaitSecs * 1_000) + metricsDelayMsOf(plan);
+/** A run may wait for its new roles before its load. */
+const roleWaitMsOf = (plan: Plan): number =>
+  plan.monitoring?.googleProject !== undefined || needsSigning(plan) ? googleRoleWaitSecs * 1_000 : 0;
 
 /** Returns the time to allow for a run, including its setup, its `gracefulStop`, its teardown and the target's metrics. */
 export const allowedMsOf = (plan: Plan): number =>
@@ -119,4 +120,5 @@ export const allowedMsOf = (plan: Plan): number =>
   plan.durationMs +
   (plan.gracefulStopMs ?? 0) +
   teardownMsOf(plan) +
-  monitoringMsOf(plan);
+  roleWaitMsOf(plan) +
+  metricsDelayMsOf(plan);

@@ -3,7 +3,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { noticeIntervalMs, transferNoticeMethod } from '../state/transfer-notices.ts';
 import type { AgentContext } from './context.ts';
 
-/** Asks the leader to keep waiting for this node during a transfer. The transfer needs a timeout of its own. */
+/** Asks the leader to keep waiting for this node during a transfer or another long wait, which needs a timeout of its own. */
 export function announceTransfer<Result>(
   { clock, consensus, log }: Pick<AgentContext, 'clock' | 'consensus' | 'log'>,
   transfer: Promise<Result>,

@@ -144,7 +144,10 @@ export class RunPreparation {
       openWithinMs: prepareAttemptMs / 2,
       ...(onSamples && { samples: { runId: run.id, onSamples } }),
     };
-    this.generators = createGenerators(job, this.#listener);
+    this.generators = createGenerators(job, {
+      ...this.#listener,
+      onDelay: (ended) => void announceTransfer(this.#context, ended),
+    });
     void Promise.all([this.generators.prepare(), warmUp(run.plan)]).then(([outcome]) => {
       // After `close`, the preparation is expected to fail, and nobody needs the outcome.
       if (!this.#isClosed) this.#settle(run.id, outcome);

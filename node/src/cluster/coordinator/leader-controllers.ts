@@ -3,7 +3,7 @@ import { isOver } from '../state/reducer/transitions.ts';
 import type { Run } from '../state/state.ts';
 import type { Controller, LeaderContext } from './context.ts';
 import { ChainController } from './controllers/chains.ts';
-import { FinishController, ThresholdController } from './controllers/finish.ts';
+import { FinishController, RequestLimitController, ThresholdController } from './controllers/finish.ts';
 import { HandOverController } from './controllers/hand-over.ts';
 import { HorizonController } from './controllers/horizon.ts';
 import { IntervalCollector, type WhyNotFiring } from './controllers/interval-collector.ts';
@@ -61,6 +61,7 @@ export class LeaderControllers {
       intervals: new IntervalController(context, this.collector, this.slices),
       steps: new StepController(context),
       thresholds: new ThresholdController(context),
+      requestLimit: new RequestLimitController(context),
       chains: new ChainController(context, silence, whyNotFiring),
       finish: new FinishController(context, silence, (run) => hooks.begin(run, 'teardown'), monitoring),
     }).map(([name, controller]) => ({ name, controller, isBusy: false }));

@@ -1,6 +1,6 @@
 import type { Threshold } from '../plan/thresholds.ts';
 import { describeStatus } from '../plan/steps.ts';
-import { flawsBeyondLostNodes, heldLoadOf, slowdownsOf } from '../judge/index.ts';
+import { flawsBeyondLostNodes, heldLoadOf, iapQuotaText, slowdownsOf } from '../judge/index.ts';
 import { rampOf } from './growing-load.ts';
 import type { Finding, RunReport, ThresholdCondition, Verdict } from '../result/schema/report.ts';
 import { connectionsOf, nodesOf, roundTripOf } from './build-nodes.ts';
@@ -71,7 +71,7 @@ export function buildReport(input: ReportInput): RunReport {
       })),
     }),
     ...defaultsOf(input),
-    ...(ramp && heldLoadOf(ramp, timelines, course, responses.changes)),
+    ...(ramp && iapQuotaText(timed) === null && heldLoadOf(ramp, timelines, course, responses.changes)),
     ...(input.settled && slowdownsOf({ ...timed, ...accounts }, course.episodes)),
     ...neverRan(input, scenarios),
     ...(input.settled ? withBatches(figures, input) : figures),

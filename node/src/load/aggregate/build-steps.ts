@@ -160,6 +160,7 @@ function withStatusName(example: RequestExample): RequestExample {
 }
 
 function stepOf({ name, kind, stream, assertions = [] }: ReportedStep, step: StepMeasurements): StepReport {
+  const overIapQuota = extraCount(step, 'overIapQuota');
   const failures = [...step.failedAssertions].sort(([one], [other]) => one - other);
   return {
     name,
@@ -169,6 +170,7 @@ function stepOf({ name, kind, stream, assertions = [] }: ReportedStep, step: Ste
     statuses: Object.fromEntries(step.statuses),
     errors: errorsOf(step),
     ...reasonsOf(step),
+    ...(overIapQuota > 0 && { overIapQuota }),
     assertions: {
       passed: step.assertionsPassed,
       failed: step.assertionsFailed,

@@ -55,6 +55,10 @@ export function meaningsIn({ scenarios }: RunReport, cause: ErrorCategory): read
 const ownMeaning = (meanings: Readonly<Record<ErrorCategory, string>>, cause: ErrorCategory): string =>
   Object.hasOwn(meanings, cause) ? meanings[cause] : '';
 
+/** Returns as what a step counts the status 429 of Identity-Aware Proxy, which gRPC turns into UNAVAILABLE. */
+export const quotaCategoryOf = ({ kind }: StepReport): ErrorCategory =>
+  kind === 'grpc' ? 'server_error' : 'client_error';
+
 export const givenUpMeaning = 'still waiting when the run ended';
 
 /** Returns what a category of errors means in this step. It is empty for a category that only a later release knows. */
@@ -62,6 +66,8 @@ export function meaningFor(step: StepReport, cause: ErrorCategory): string {
   const meaning = ownMeaning(wordsOf(step).errors, cause);
   if (cause === 'code_error' && failedCalls(step) === step.errors[cause])
     return 'a call before or after the step failed';
+  if (step.overIapQuota && step.overIapQuota === step.errors[cause] && cause === quotaCategoryOf(step))
+    return 'a proxy kept the request from the target';
   if (cause === 'timeout_error' && step.givenUp)
     return step.givenUp < (step.errors[cause] ?? 0) ? `${meaning}, or the run ended first` : givenUpMeaning;
   const closed = cause === 'reset_error' ? failedByClose(step) : 0;

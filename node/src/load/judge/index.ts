@@ -7,6 +7,8 @@ export type { Timelines } from './capacity/rule.ts';
 export { codeUsageOf } from './code-limit.ts';
 export { doubtAbout } from './compare/obstacles.ts';
 export { headlineOf } from './findings/headline.ts';
+export { iapQuotaText } from './iap-quota.ts';
+export { measuredExcess } from './measured-excess.ts';
 export { readerCostsOf } from './reading-limit.ts';
 export { slowdownsOf } from './slowdowns.ts';
 export { isOfCache, type JudgedSplit, splitFindings } from './split-findings.ts';

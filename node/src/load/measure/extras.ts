@@ -12,9 +12,10 @@ const timeNames = ['succeededGroups', 'failedGroups', ...kindTimes] as const;
 
 /**
  * `timingsLeftOut` counts the server's timings that were not kept (metrics/series.ts), `failedAsLogged` the failures of
- * requests that an access log shows with a 5xx, and `withoutRow` how often a scenario found no unused row.
+ * requests that an access log shows with a 5xx, `withoutRow` how often a scenario found no unused row, and `overIapQuota`
+ * the responses with which Identity-Aware Proxy enforced its quota.
  */
-const counterNames = [...kindCounters, 'timingsLeftOut', 'failedAsLogged', 'withoutRow'] as const;
+const counterNames = [...kindCounters, 'timingsLeftOut', 'failedAsLogged', 'withoutRow', 'overIapQuota'] as const;
 
 export type ExtraCounter = (typeof counterNames)[number];
 export type ExtraTime = (typeof timeNames)[number];

@@ -12,10 +12,13 @@ const credentialsRemedy = 'run on Google Cloud with a service account, or set GO
 const accountRemedy =
   'impersonate one with: gcloud auth application-default login --impersonate-service-account=ACCOUNT; or give the workload identity federation a service account';
 const roleRemedy =
-  'enable iamcredentials.googleapis.com, and grant roles/iam.serviceAccountTokenCreator on that account (for a stack, set tutti:signTokens)';
+  'enable iamcredentials.googleapis.com, and grant roles/iam.serviceAccountTokenCreator on that account (in a stack, tutti:signTokens does both)';
 
 /** A failure whose message already has its remedy. */
 class TokenFailure extends Error {}
+
+/** Google has answered 403, as it also does while a new role has not taken effect. */
+export class MissingRole extends TokenFailure {}
 
 /** Returns the cause of a failure of the functions below, and its remedy. */
 export const explainFailure = (error: Error): string =>
@@ -84,7 +87,8 @@ async function askIam(
     return response.data.signedJwt ?? response.data.token ?? '';
   } catch (error) {
     const { message, status } = error as Error & { readonly status?: number };
-    const remedy = status === 403 ? roleRemedy : 'check that this machine can reach iamcredentials.googleapis.com';
-    throw new TokenFailure(`${method} failed for ${account} (${message}); ${remedy}`);
+    const failure = `${method} failed for ${account} (${message})`;
+    if (status === 403) throw new MissingRole(`${failure}; ${roleRemedy}`);
+    throw new TokenFailure(`${failure}; check that this machine can reach iamcredentials.googleapis.com`);
   }
 }

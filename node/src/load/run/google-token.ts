@@ -4,7 +4,7 @@ import { type GoogleTokenRequest, tokenOf, type TokenResult } from '../generator
 import { requestOf, signedAudienceProblem } from '../plan/steps.ts';
 import { sequencesOf } from '../plan/flow.ts';
 import type { Plan } from '../plan/plan.ts';
-import { explainFailure, identityToken, selfSignedToken } from './google-credentials.ts';
+import { explainFailure, identityToken, MissingRole, selfSignedToken } from './google-credentials.ts';
 
 /** An audience for which plans may get an identity token, and the only origin to which they may send that token. */
 export interface GoogleAudience {
@@ -33,7 +33,8 @@ export async function fetchIdentityToken(
     return tokenOf(token, askedMs, Math.min(maxLifetimeMs, Math.max(minLifetimeMs, exp * 1_000 - Date.now() || 0)));
   } catch (error) {
     const failure = error instanceof SyntaxError ? new Error('the response is not a token') : (error as Error);
-    return { ok: false, reason: `no identity token from Google: ${explainFailure(failure)}` };
+    const reason = `no identity token from Google: ${explainFailure(failure)}`;
+    return { ok: false, reason, ...(error instanceof MissingRole && { lacksRole: true }) };
   }
 }
 

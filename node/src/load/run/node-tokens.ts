@@ -5,6 +5,7 @@ import type { HttpPlatform } from '../generator/http/client.ts';
 import { authHeaderOf } from '../plan/steps.ts';
 import type { NameValue, Plan } from '../plan/plan.ts';
 import { fetchIdentityToken, type GoogleAudience } from './google-token.ts';
+import { type RoleWait, waitForRole } from './new-role.ts';
 
 /** The settings of a machine that apply to tokens. */
 export interface TokenSettings {
@@ -12,6 +13,8 @@ export interface TokenSettings {
   readonly sourceAddresses?: readonly string[];
   readonly allowMetadataAddresses?: boolean;
   readonly googleAudiences?: readonly GoogleAudience[];
+  /** Without it, a missing role fails at once. */
+  readonly roleWait?: RoleWait;
 }
 
 /** Fetches the tokens of one run for all generators of this machine. */
@@ -22,7 +25,7 @@ export class NodeTokens {
   readonly #platform: HttpPlatform;
   /** The key says whether the token server is the target. Only the target is known to speak the plan's HTTP version. */
   readonly #oauth = new Map<boolean, Promise<OAuthClient>>();
-  #isClosed = false;
+  readonly #closing = new AbortController();
 
   /** The plan's base URL and proxy must already be filled in. Tests pass `platform` to replace the network. */
   constructor(plan: Plan, settings: TokenSettings, platform: HttpPlatform = {}) {
@@ -34,15 +37,19 @@ export class NodeTokens {
 
   /** Closes the HTTP clients. A fetch that is in progress may then never settle. */
   close(): void {
-    this.#isClosed = true;
+    this.#closing.abort();
     // If a client could not be opened, the fetch that needed it has already reported the error.
     for (const opened of this.#oauth.values()) opened.then((oauth) => oauth.close()).catch(() => undefined);
   }
 
   async #fetch(request: TokenRequest): Promise<TokenResult> {
+    const { signal } = this.#closing;
     try {
-      if (request.type === 'google')
-        return await fetchIdentityToken(request, this.#plan, this.#settings.googleAudiences ?? []);
+      if (request.type === 'google') {
+        const { googleAudiences = [], roleWait } = this.#settings;
+        const ask = (): Promise<TokenResult> => fetchIdentityToken(request, this.#plan, googleAudiences);
+        return await (roleWait === undefined ? ask() : waitForRole(ask, roleWait, signal));
+      }
       const { baseUrl } = this.#plan;
       const { tokenUrl: given } = request;
       const url = new URL(
@@ -57,7 +64,7 @@ export class NodeTokens {
       }
       if (!this.#oauth.has(isTarget)) this.#oauth.set(isTarget, this.#openOAuth(isTarget));
       const oauth = await this.#oauth.get(isTarget)!;
-      return this.#isClosed ? { ok: false, reason: 'the run has ended' } : await oauth.fetch(url, request, headers);
+      return signal.aborted ? { ok: false, reason: 'the run has ended' } : await oauth.fetch(url, request, headers);
     } catch (error) {
       return { ok: false, reason: `no token: ${(error as Error).message}` };
     }

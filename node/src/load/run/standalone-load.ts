@@ -83,6 +83,7 @@ export class StandaloneLoad {
         this.#result.add(interval);
         if (interval.final) return this.#ended.resolve(undefined);
         this.#stopAtThreshold();
+        this.#abortAtExcess();
         this.#startNextLoads();
       },
       onRequest: () => queueMicrotask(() => this.#deal()),
@@ -173,6 +174,13 @@ export class StandaloneLoad {
     this.#options.log.warn({}, `stopping the run, because a threshold failed: ${failed}`);
     this.stop();
     this.status = { ...this.status, stoppedBy };
+  }
+
+  #abortAtExcess(): void {
+    const abortReason = this.status.state === 'running' ? this.#result.measuredExcess() : null;
+    if (abortReason === null) return;
+    this.stop();
+    this.status = { ...this.status, abortReason };
   }
 
   #extendHorizon(): void {

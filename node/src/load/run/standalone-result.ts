@@ -22,6 +22,7 @@ import { stopEvent } from '../aggregate/live-run.ts';
 import type { RunProgress } from '../result/progress.ts';
 import type { HookReport, RunEvent } from '../result/schema/report.ts';
 import { progressOf, reportInputOf, type RunTally } from '../aggregate/tally.ts';
+import { measuredExcess } from '../judge/index.ts';
 import { awaitedLoads } from '../schedule/chains.ts';
 import { termsAt } from '../schedule/load-changes.ts';
 import { plannedIterations } from '../schedule/pools.ts';
@@ -42,6 +43,8 @@ export interface RunStatus {
   readonly deadlineMs?: number;
   /** The position of the threshold that stopped the run. */
   readonly stoppedBy?: number;
+  /** Why the run will count as aborted once its load has drained. */
+  readonly abortReason?: string;
   /** Set for a result that ends where its measurements end, although the run went on. */
   readonly incomplete?: true;
 }
@@ -149,6 +152,11 @@ export class StandaloneResult {
     );
   }
 
+  /** Returns why the run must end because it sends more than its `auth` allows, or null. */
+  measuredExcess(): string | null {
+    return measuredExcess(this.#plan, this.#series.timeline, this.#counts.lastInterval + 1);
+  }
+
   /** Lists the loads that have finished, and for which other loads are still waiting. */
   #finishedLoads(): readonly Schedule[] {
     return awaitedLoads(this.#plan, this.#tables).filter((each) =>
@@ -186,23 +194,27 @@ export class StandaloneResult {
     const wasStopped = ended === 'stopped' && state !== 'aborted';
     const changes = this.#loadEvents.filter(({ atMs }) => atMs <= endMs);
     const measuredMs = Math.min(endMs, this.#series.firedPerSecond.length * 1_000);
-    return reportInputOf(this.#tally(status), state === 'finished' && this.#counts.final ? endMs : measuredMs, {
-      isStandalone: true,
-      connectWaits: this.#connectWaits,
-      neverBegan: state === 'aborted' && !status.incomplete,
-      nodesFiring: null,
-      loads: schedulesOf(this.#plan).map((each) => ({
-        planned: this.#planned(each, status),
-        endMs: this.pools.endMs(each),
-      })),
-      nodes: [this.#node(status)],
-      missing: [],
-      withoutMajority: [],
-      stripeChanges: changes.map(({ atMs, text }) => ({ fromMs: atMs, reason: text })),
-      firedPerSecond: this.#series.firedPerSecond,
-      endedPerSecond: this.#series.endedPerSecond,
-      events: [...changes, ...(wasStopped ? [stopEvent(this.#plan, endMs, stoppedBy)] : [])],
-    });
+    return reportInputOf(
+      this.#tally(status),
+      (state === 'finished' || status.abortReason !== undefined) && this.#counts.final ? endMs : measuredMs,
+      {
+        isStandalone: true,
+        connectWaits: this.#connectWaits,
+        neverBegan: state === 'aborted' && !status.incomplete && status.abortReason === undefined,
+        nodesFiring: null,
+        loads: schedulesOf(this.#plan).map((each) => ({
+          planned: this.#planned(each, status),
+          endMs: this.pools.endMs(each),
+        })),
+        nodes: [this.#node(status)],
+        missing: [],
+        withoutMajority: [],
+        stripeChanges: changes.map(({ atMs, text }) => ({ fromMs: atMs, reason: text })),
+        firedPerSecond: this.#series.firedPerSecond,
+        endedPerSecond: this.#series.endedPerSecond,
+        events: [...changes, ...(wasStopped ? [stopEvent(this.#plan, endMs, stoppedBy)] : [])],
+      },
+    );
   }
 
   /** Like `reportInput`, but later intervals do not change the input. */

@@ -145,7 +145,11 @@ class StandaloneRun implements RunControls {
       await this.#load.ended();
       await this.#runHook(generators, 'teardown');
       await this.#readMetrics(startMs, offsetMs);
-      this.#load.status = { ...this.#load.status, state: 'finished' };
+      const { status } = this.#load;
+      this.#load.status = {
+        ...status,
+        ...(status.abortReason === undefined ? { state: 'finished' } : { state: 'aborted', ended: status.abortReason }),
+      };
       this.#showProgress();
       return this.report();
     } finally {

@@ -2,6 +2,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { describeAmount } from '../plan/describe-load.ts';
 import { planLimits } from '../plan/limits.ts';
 import type { Plan } from '../plan/plan.ts';
+import { plannedExcess } from '../plan/request-limit.ts';
 import { followsTimestamps, type Schedule, scheduleOf, schedulesOf } from '../plan/schedules.ts';
 import { isWaiting } from './chains.ts';
 import { isSameRate, isSameUsers } from './load-changes.ts';
@@ -27,7 +28,8 @@ export interface LoadChange {
 
 /**
  * Returns the terms of each load after the change. Throws PLAN_INVALID as `changedTerms` does, and if it is not clear
- * which load is meant, if that load cannot change any more, or if the run would end before a load starts.
+ * which load is meant, if that load cannot change any more, if it would send more than `auth` allows, or if the run
+ * would end before a load starts.
  */
 export function changedLoads(
   plan: Plan,
@@ -53,6 +55,8 @@ export function changedLoads(
   if (users !== undefined && iterationsPerUser(schedule) !== null)
     throw invalid('with iterationsPerUser, the number of users is fixed');
   const changed = all.map((terms, index) => changedTerms(terms, index === schedule.index ? change : duration, fromMs));
+  const excess = hasAmount ? plannedExcess(plan, changed, fromMs) : null;
+  if (excess !== null) throw invalid(excess);
   const soonestStartMs = (each: Schedule): number => (isWaiting(each) ? each.load.follows!.earliestMs : each.startMs);
   const late = schedulesOf(plan).find((each) => soonestStartMs(each) >= (change.durationMs ?? Infinity));
   if (late !== undefined)

@@ -4,6 +4,7 @@ import { loadWords } from '../../load/figures/names.ts';
 import { ratesText, shortRate } from '../../load/figures/run.ts';
 import { formatCount, formatCounted, formatRunTime, formatShare, shortTime } from '../../lib/text/format-number.ts';
 import { shortName } from '../../load/plan/limits.ts';
+import { whyLimited } from '../../load/plan/request-limit.ts';
 import { type GaugedPart, partsOnPage } from '../tables/gauges.ts';
 import { figure, type Table, tableOf, text, type Tone } from '../tables/table.ts';
 import { formatTime } from '../content/figures.ts';
@@ -67,7 +68,7 @@ function disagreementText({ failed, held }: Disagreement, runs: readonly SearchR
   );
 }
 
-function outcomeOf({ outcome, reason, held, limit }: Capacity): Headline {
+function outcomeOf({ outcome, reason, held, limit, maxRequestsPerSecond }: Capacity): Headline {
   const rates = held && ratesText(held.ratePerSecond, held.requestsPerSecond);
   const times = held && `with p95 ${formatTime(held.response, 'p95')} and p99 ${formatTime(held.response, 'p99')}`;
   const atLeast = rates === null ? 'no rate could be tested' : `the target sustains at least ${rates}, ${times}`;
@@ -94,8 +95,10 @@ function outcomeOf({ outcome, reason, held, limit }: Capacity): Headline {
       return {
         outcome: 'Sustained',
         tone: 'good',
-        reason: `the target sustains at least ${rates}, which is --max, ${times}`,
-        notes: ['raise --max to find its limit'],
+        reason: `the target sustains at least ${rates}, which is ${maxRequestsPerSecond === undefined ? '--max' : 'the most that the plan allows'}, ${times}`,
+        notes: [
+          maxRequestsPerSecond === undefined ? 'raise --max to find its limit' : whyLimited(maxRequestsPerSecond),
+        ],
       };
     case 'none': {
       const remedy = 'check the plan with tutti try, lower --min, or raise --duration if one iteration takes long';

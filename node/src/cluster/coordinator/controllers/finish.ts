@@ -1,5 +1,5 @@
 import { sumBy } from '../../../lib/sum.ts';
-import { thresholdToStopAt } from '../../../load/live-thresholds.ts';
+import { measuredExcess, thresholdToStopAt } from '../../../load/live-thresholds.ts';
 import { gracefulStopMsOf, stoppedGraceMs } from '../../../load/plan/limits.ts';
 import { countsByLoad, loadTimes, schedulesOf } from '../../../load/plan/schedules.ts';
 import { describeThreshold } from '../../../load/plan/thresholds.ts';
@@ -174,6 +174,27 @@ export class ThresholdController implements Controller {
       loadTimes(run.plan, (schedule) => loadEndMs(run, schedule)),
     );
     if (failed !== null) stopAtThreshold(this.#context, run, failed);
+  }
+}
+
+/** Aborts the run when it sends more requests than its `auth` allows. */
+export class RequestLimitController implements Controller {
+  readonly #context: LeaderContext;
+  #judged: Run['timeline'] | undefined;
+
+  constructor(context: LeaderContext) {
+    this.#context = context;
+  }
+
+  async reconcile(run: Run): Promise<void> {
+    if (run.phase.name !== 'running' || run.timeline === this.#judged) return;
+    this.#judged = run.timeline;
+    const abortReason = measuredExcess(run.plan, run.timeline, reportedMs(run) / 1_000);
+    if (abortReason === null || this.#context.brakeOf(run.id) !== null) return;
+    await beginDraining(this.#context, run.id, ({ plan, horizonMs }) => {
+      const atMs = Math.min(plan.durationMs, horizonMs);
+      return { reason: 'stopped', atMs, deadlineMs: atMs + gracefulStopMsOf(plan, 'stopped'), abortReason };
+    });
   }
 }
 

@@ -13,6 +13,7 @@ const reasons = {
   signIn: 'Identity-Aware Proxy (IAP) wants a sign-in; use google auth with selfSigned, and check its header',
   invalid: 'Identity-Aware Proxy (IAP) got no valid token; use "auth" of type google, and check its audience',
   denied: 'Identity-Aware Proxy (IAP) denies access; grant the account roles/iap.httpsResourceAccessor',
+  quota: 'Identity-Aware Proxy (IAP) has used up the quota of the whole project; lower the load',
 };
 
 /** Why a step fails that has followed IAP's redirect to extract from the page behind it, and has not found its values. */
@@ -20,10 +21,13 @@ export const signInReason = reasons.signIn;
 
 export const isFromIap = (response: Response): boolean => response.headers(iapHeader).length > 0;
 
-/** Names IAP and the remedy if the response is its redirect, its 401 or its 403. Returns null for any other response. */
+export const isOverIapQuota = (response: Response): boolean => response.status === 429 && isFromIap(response);
+
+/** Names IAP and the remedy if the response is its redirect, its 401, 403 or 429. Returns null for any other response. */
 export function iapReason(response: Response): string | null {
   if (!isFromIap(response)) return null;
   if (redirectStatuses.includes(response.status)) return reasons.signIn;
+  if (response.status === 429) return reasons.quota;
   return response.status === 401 ? reasons.invalid : response.status === 403 ? reasons.denied : null;
 }
 

@@ -4,6 +4,8 @@ import type { GaugeValues, Percentiles } from '../../result/schema/report.ts';
 export interface SearchLimits {
   readonly minPerSecond: number;
   readonly maxPerSecond: number;
+  /** What the plan's `auth` allows. Present if that has lowered `maxPerSecond`. */
+  readonly maxRequestsPerSecond?: number;
   readonly durationMs: number;
 }
 

@@ -15,6 +15,7 @@ import { isMost, within } from '../course/division.ts';
 import { loadWords } from '../../figures/names.ts';
 import { measuredSteps } from '../../figures/steps.ts';
 import { doubtsSince } from '../responses/between-runs.ts';
+import { iapQuotaText } from '../iap-quota.ts';
 import { keepingUp, workIn } from './keeping-up.ts';
 import {
   allowedFailedShare,
@@ -41,6 +42,8 @@ export interface Criteria {
   readonly heldReports?: readonly RunReport[];
   /** The names of the data sets from which each user needs a row of its own. */
   readonly accounts?: readonly string[];
+  /** What the plan's `auth` allows. */
+  readonly maxRequestsPerSecond?: number | null;
 }
 
 /** A longer run also has a longer warm-up, in which the backlog of a slow target can settle. */
@@ -116,7 +119,7 @@ export function judgeRun(
   const { run } = report;
   const totals = totalsOf(report, criteria);
   const [result, reason = null] =
-    flawOf(report, stoppedFor) ??
+    flawOf(report, criteria, stoppedFor) ??
     unbuiltOf(report, criteria) ??
     withDoubt(
       planned.purpose === 'probe' ? recoveryOf(report, criteria) : resultOf(planned, report, criteria, stoppedFor),
@@ -149,11 +152,18 @@ function failedShareOf(totals: Totals): number {
 }
 
 /** Returns why a run says nothing about the target, or null. */
-function flawOf(report: RunReport, stoppedFor: Overload | null): Result | null {
+function flawOf(report: RunReport, criteria: Criteria, stoppedFor: Overload | null): Result | null {
   const { run, verdict, books, nodes, setup, thresholds = [] } = report;
   if (run.ended === 'stopped' && stoppedFor === null && !thresholds.some(({ stoppedRun }) => stoppedRun))
     return ['stopped'];
-  if (run.state === 'aborted') return [setup?.state === 'failed' ? 'aborted' : 'lost', run.ended ?? undefined];
+  const quota = iapQuotaText(report);
+  if (quota !== null) return ['aborted', quota];
+  if (run.state === 'aborted') {
+    const wouldRecur =
+      setup?.state === 'failed' ||
+      perSecondOf(report.totals.requests, run) > (criteria.maxRequestsPerSecond ?? Infinity);
+    return [wouldRecur ? 'aborted' : 'lost', run.ended ?? undefined];
+  }
   // A hanging target also makes a run degraded, but that run is a valid finding and must not count as lost.
   const isMissing = books.lost + books.notFired > 0 || nodes.some(({ lost }) => lost !== null);
   if (verdict.kind === 'degraded' && isMissing) return ['lost', verdict.reasons[0]];

@@ -1,6 +1,8 @@
 import { sum, sumBy } from '../../../lib/sum.ts';
 import type { NamedStep } from '../../figures/steps.ts';
 import { categoryNames, type Cause, causesIn } from '../../figures/causes.ts';
+import { overIapQuotaIn } from '../iap-quota.ts';
+import { quotaCategoryOf } from '../../figures/errors.ts';
 import {
   between,
   cutAt,
@@ -38,8 +40,17 @@ const lastPoints = 2;
 
 const shareOf = ({ failed, succeeded }: Point): Share => ({ bad: failed, count: failed + succeeded });
 
-/** Finds the stretches in which requests failed. */
+/** Finds the stretches in which requests failed. Those that the quota of IAP may explain say nothing about the target. */
 export function failuresIn(subject: Subject): readonly Episode[] {
+  const refused = subject.steps.filter(({ overIapQuota }) => overIapQuota !== undefined);
+  const categories = [...new Set(refused.map(quotaCategoryOf))];
+  return allFailuresIn(subject).filter(({ worst }) => {
+    const alike = sumBy(worst, ({ span }) => sumBy(categories, (error) => span.errors[error] ?? 0));
+    return !isMost(Math.min(alike, overIapQuotaIn(refused)), total(worst, 'failed'));
+  });
+}
+
+function allFailuresIn(subject: Subject): readonly Episode[] {
   const { points, afterLoad } = subject;
   // After the load, only the requests that hang are left to end. They speak for the target only if most requests hung.
   const last = points.filter(({ timed }) => timed > 0).slice(-lastPoints);

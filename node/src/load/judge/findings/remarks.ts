@@ -6,6 +6,7 @@ import { measuredSteps } from '../../figures/steps.ts';
 import { choosesStep } from '../../plan/step-classes.ts';
 import { endedEarly } from './failed-requests.ts';
 import { iterationsText, ratesText } from '../../figures/run.ts';
+import { iapQuotaText } from '../iap-quota.ts';
 import { type Note, noteOf, remarks } from './note.ts';
 import { partlyJudged } from '../../figures/thresholds.ts';
 
@@ -19,14 +20,19 @@ const maxScenariosNamed = 5;
  * "but" in a headline, and the remarks after it have its details.
  */
 export const reservationsOf = (report: RunReport): readonly Note[] =>
-  [dilution, missingValues, weakReadings, stepsWithoutValue, lostConnections, unfinishedStops].flatMap((notesOf) =>
-    notesOf(report),
+  [usedUpQuota, dilution, missingValues, weakReadings, stepsWithoutValue, lostConnections, unfinishedStops].flatMap(
+    (notesOf) => notesOf(report),
   );
 
 const reservation = (clause: string, ...details: readonly string[]): readonly Note[] => [
   ...noteOf('reservation', clause, clause),
   ...remarks(...details),
 ];
+
+function usedUpQuota(report: RunReport): readonly Note[] {
+  const text = iapQuotaText(report);
+  return text === null ? [] : reservation(text);
+}
 
 /** The list of thresholds says which would fail with `only`. */
 function dilution({ thresholds = [] }: RunReport): readonly Note[] {

@@ -151,8 +151,14 @@ function buildScenario(input: ScenarioInput, path: Path, document: PlanDocument,
 
 function buildAuth(input: AuthInput, path: Path, document: PlanDocument): Auth {
   if (input.type === 'google') {
-    const { type, audience, selfSigned, header } = input;
-    return { type, audience, ...(selfSigned && { selfSigned }), ...(header !== 'Authorization' && { header }) };
+    const { type, audience, selfSigned, maxRequestsPerSecond, header } = input;
+    return {
+      type,
+      audience,
+      ...(selfSigned && { selfSigned }),
+      ...(maxRequestsPerSecond !== undefined && { maxRequestsPerSecond }),
+      ...(header !== 'Authorization' && { header }),
+    };
   }
   const texts = Object.entries(input).flatMap(([key, value]) =>
     value === undefined || typeof value === 'object' ? [] : [[key, textOf(value, [...path, key], document)] as const],

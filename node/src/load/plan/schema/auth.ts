@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { googleHeaders } from '../auth.ts';
 import { pathProblem } from '../../syntax/values/addresses.ts';
-import { checkedText, plainText, scalarText } from './fields.ts';
+import { checkedText, plainText, scalarText, wholeNumber } from './fields.ts';
 import { fieldsSchema } from './form-fields.ts';
 
 const named = (description: string): ReturnType<typeof scalarText> =>
@@ -50,6 +50,10 @@ export const authSchema = z
           description:
             'Sends a JWT that the service account signs, as IAP requires with the client that Google manages.',
         }),
+        maxRequestsPerSecond: wholeNumber(
+          'The most requests with this token that the run may send in a second. With `selfSigned`, the default is 3,000, because all services of a project share the quota of IAP.',
+          { min: 1, max: 100_000_000 },
+        ).optional(),
         header: z
           .enum(['Authorization', ...googleHeaders])
           .default('Authorization')

@@ -44,6 +44,7 @@ export const auth = z.discriminatedUnion('type', [
     type: z.literal('google'),
     audience: z.string(),
     selfSigned: z.literal(true).exactOptional(),
+    maxRequestsPerSecond: z.number().exactOptional(),
     /** Absent for Authorization. */
     header: z.enum(googleHeaders).exactOptional(),
   }),

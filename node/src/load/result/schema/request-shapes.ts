@@ -242,6 +242,8 @@ const step = object({
   ...sentFigures,
   /** Responses by their HTTP status, or by the name of their gRPC status. */
   statuses: counts,
+  /** The responses with which Identity-Aware Proxy enforced its quota, in place of the target. Omitted if there are none. */
+  overIapQuota: optional(amount),
   assertions: object({
     ...each(amount, 'passed', 'failed'),
     /** The assertions that failed, in the order of the plan. Omitted if none did. */

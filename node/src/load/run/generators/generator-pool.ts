@@ -10,6 +10,7 @@ import type { EncodedInterval } from '../../measure/measurements.ts';
 import type { Hook } from '../../aggregate/setup-teardown.ts';
 import type { StripeTable } from '../../schedule/types.ts';
 import { throttlingMeter } from '../container-fit.ts';
+import type { RoleWait } from '../new-role.ts';
 import { NodeTokens } from '../node-tokens.ts';
 import { GeneratorLauncher, type GeneratorLauncherOptions } from './generator-launcher.ts';
 import type { GeneratorProcess } from './generator-process.ts';
@@ -29,17 +30,22 @@ export interface GeneratorPoolOptions extends GeneratorLauncherOptions, Preparat
   readonly launcher?: GeneratorLauncher;
   /** A generator is killed after this many checks in which its next interval was overdue. Tests use fewer. */
   readonly maxSilentChecks?: number;
+  /** For how long after the pool was created a run waits for the role that its token needs. */
+  readonly googleRoleWaitSecs?: number;
 }
+
+type StartedOptions = GeneratorPoolOptions & Pick<RoleWait, 'roleDueMs'>;
 
 /** Returns a function that creates the generators of one run, as child processes. */
 export function createGeneratorPool(options: GeneratorPoolOptions): CreateGenerators {
   const launcher = options.launcher ?? new GeneratorLauncher(options, readGeneratorCode());
-  return (job, listener) => new GeneratorPool(options, launcher, job, listener);
+  const roleDueMs = options.clock.nowMs() + 1_000 * (options.googleRoleWaitSecs ?? 0);
+  return (job, listener) => new GeneratorPool({ ...options, roleDueMs }, launcher, job, listener);
 }
 
 class GeneratorPool implements Generators {
   readonly relay: Relay;
-  readonly #options: GeneratorPoolOptions;
+  readonly #options: StartedOptions;
   readonly #launcher: GeneratorLauncher;
   readonly #job: GeneratorsJob;
   readonly #listener: GeneratorsListener;
@@ -61,12 +67,7 @@ class GeneratorPool implements Generators {
   #closed = false;
   #values: SharedValues = [];
 
-  constructor(
-    options: GeneratorPoolOptions,
-    launcher: GeneratorLauncher,
-    job: GeneratorsJob,
-    listener: GeneratorsListener,
-  ) {
+  constructor(options: StartedOptions, launcher: GeneratorLauncher, job: GeneratorsJob, listener: GeneratorsListener) {
     this.#options = options;
     this.#launcher = launcher;
     this.#job = job;
@@ -236,7 +237,7 @@ class GeneratorPool implements Generators {
         this.#hookCall!.answered(message.result);
         return;
       case 'needToken':
-        void (this.#tokens ??= new NodeTokens(this.#preparation.resolved.plan, this.#options))
+        void (this.#tokens ??= this.#openTokens())
           .get(message.request, message.refused)
           .then((result) => this.#processes[index]!.send({ kind: 'token', id: message.id, result }));
         return;
@@ -246,6 +247,18 @@ class GeneratorPool implements Generators {
       case 'fault':
         this.#listener.onFault(`${this.#nameOf(index)}: ${this.#mask(sourceStack(message.message))}`);
     }
+  }
+
+  #openTokens(): NodeTokens {
+    const { clock, log, roleDueMs } = this.#options;
+    const onWaiting: RoleWait['onWaiting'] = (reason, ended) => {
+      log.warn({}, `waiting for a new role to take effect: ${this.#mask(reason)}`);
+      this.#preparation.waitFor(ended);
+    };
+    return new NodeTokens(this.#preparation.resolved.plan, {
+      ...this.#options,
+      roleWait: { clock, roleDueMs, onWaiting },
+    });
   }
 
   #onExit(index: number, reason: string): void {

@@ -69,6 +69,8 @@ export interface GeneratorsJob {
 export interface GeneratorsListener {
   /** Reports how many connections are open so far, if opening them before the start takes a while. */
   onOpening?(connections: number): void;
+  /** Reports that the preparation waits for something outside this machine, until `ended` resolves. */
+  onDelay?(ended: Promise<unknown>): void;
   /** Reports how late a generator passed the start. Called once for each, before its first interval. */
   onStarted(lateMs: number): void;
   /** Receives one interval per second of the run, merged over the generators, in order and without gaps. */

@@ -1,3 +1,4 @@
+import { IdleTimeout, keepAlive } from '../../../lib/async/idle-timeout.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { FromGenerator, ToGenerator } from '../../generator/messages.ts';
@@ -37,6 +38,7 @@ export class Preparation {
   readonly #opened = new Map<number, number>();
   #resolved: ResolvedPlan;
   #onSettled: ((outcome: PrepareOutcome) => void) | null = null;
+  #timeout: IdleTimeout | null = null;
   #isCancelled = false;
 
   constructor(options: PreparationOptions, job: GeneratorsJob, listener: GeneratorsListener, send: Send) {
@@ -71,18 +73,27 @@ export class Preparation {
     }
     const { prepareTimeoutMs } = this.#job;
     return new Promise<PrepareOutcome>((resolve) => {
-      const cancel = clock.at(clock.nowMs() + prepareTimeoutMs, () => {
+      this.#timeout = new IdleTimeout(clock, prepareTimeoutMs, () => {
         const missing = count - this.#prepared.size;
         const message = `${missing} of ${count} generators were not ready within ${prepareTimeoutMs} ms (CLUSTER_CONFIG_TIMEOUT_SECS gives a node more time)`;
         this.settle({ ok: false, step: 'prepare', message });
       });
       this.#onSettled = (settled) => {
-        cancel();
+        this.#timeout?.cancel();
         this.#onSettled = null;
         resolve(settled);
       };
       launchAll();
     });
+  }
+
+  /** Gives the generators more time, until something that they need has `arrived`. That must have a limit of its own. */
+  waitFor(arrived: Promise<unknown>): void {
+    if (!this.isWaiting) return;
+    const refresh = (): void => this.#timeout?.refresh();
+    refresh();
+    void keepAlive(this.#options.clock, this.#job.prepareTimeoutMs / 2, refresh, arrived).then(refresh);
+    this.#listener.onDelay?.(arrived);
   }
 
   /** Ends the wait with this outcome. Does nothing if the wait is over. */

@@ -3,6 +3,7 @@ import { inFlightLimit } from '../../generator/in-flight.ts';
 import { hasNoTimeLimit, journeyMs, meanPacingMs, rateOf, leastThinkMs } from '../../plan/estimates.ts';
 import { planLimits } from '../../plan/limits.ts';
 import type { Plan } from '../../plan/plan.ts';
+import { plannedExcess } from '../../plan/request-limit.ts';
 import { planOf, type Schedule, schedulesOf } from '../../plan/schedules.ts';
 import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
 import { scheduleWords } from '../../figures/names.ts';
@@ -12,7 +13,7 @@ import { finishingMs, lastThinkMs, meanThinkMs, stageAdvice } from '../warnings/
 import { arrivalsBefore } from '../../schedule/arrivals.ts';
 import { awaitedLoads } from '../../schedule/chains.ts';
 
-/** Finds what is certain to keep a plan from sending all of its load. */
+/** Finds what is certain to keep a plan from sending all of its load, or forbids it. */
 export function loadMistakes(whole: Plan): readonly Mistake[] {
   const isOnlyLoad = schedulesOf(whole).length === 1;
   const ofRows = rowShortages(whole)
@@ -33,7 +34,15 @@ export function loadMistakes(whole: Plan): readonly Mistake[] {
       ...tooManyIterations(plan, schedule, isOnlyLoad).map(at('iterationsPerUser')),
     ];
   });
-  return [...ofRows, ...ofLoads];
+  return [...ofRows, ...ofLoads, ...tooManyRequests(whole)];
+}
+
+/** Points at `auth`, because several loads may add up to the excess. */
+function tooManyRequests(plan: Plan): readonly Mistake[] {
+  const message = plannedExcess(plan);
+  if (message === null) return [];
+  if (plan.auth?.type === 'google') return [{ keys: ['config', 'auth'], message }];
+  return [{ sequence: plan.scenarios.find(({ auth }) => auth?.type === 'google'), keys: ['auth'], message }];
 }
 
 /** Finds think times after which no iteration has time left, so that its last steps never run. */

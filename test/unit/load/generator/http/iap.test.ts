@@ -45,7 +45,7 @@ it("an unmarked redirect is a refusal only if it leads from IAP on to Google's s
 });
 
 it('gives a reason that fits the closing lines, and only for a refusal that IAP has marked', () => {
-  for (const status of [302, 401, 403]) {
+  for (const status of [302, 401, 403, 429]) {
     expect(iapReason(responseOf(status, true))).toMatch(/^(?=Identity-Aware Proxy.*; ).{1,100}$/);
     expect(iapReason(responseOf(status, false))).toBeNull();
   }

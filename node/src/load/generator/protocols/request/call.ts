@@ -3,7 +3,7 @@ import type { ErrorCategory } from '../../../measure/measurements.ts';
 import type { HttpClient } from '../../http/client.ts';
 import { withoutExpectation } from '../../http/client-headers.ts';
 import { Exchange, type BodyReader, type ExchangeHandler } from '../../http/exchange.ts';
-import { iapRefusal, isFromIap, signInReason } from '../../http/iap.ts';
+import { iapRefusal, isFromIap, isOverIapQuota, signInReason } from '../../http/iap.ts';
 import { KeptResponse } from '../../http/kept-response.ts';
 import type { PhaseClock } from '../../http/phase-clock.ts';
 import { hostOf, type HttpRequest } from '../../http/request.ts';
@@ -148,10 +148,11 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
       this.receivedCookies.push(received);
       measured.cookiesRefused += state.setCookies(received);
     }
+    if (isOverIapQuota(response)) countExtra(measured, 'overIapQuota');
     const refusal = status >= 300 ? this.#iapRefusal(response) : null;
     if (refusal !== null) {
       this.#reader?.finish(response, nowMs, exchange, true);
-      // A 401 or 403 is judged like any other, so that a refused token is replaced.
+      // An error status is judged like any other, so that a refused token is replaced.
       this.#complete(response, status < 400 ? 'client_error' : undefined, refusal, nowMs);
     } else if (status >= 300 && this.#options.followedStatuses.includes(status)) {
       this.#hasFollowedIap ||= isFromIap(response);
