@@ -110,7 +110,7 @@ export default {
         ...(folder === 'syntax' ? ['load/plan/limits.ts'] : []),
       ),
     ),
-    only('load/schedule', 'load/plan/(plan|schedules|limits|describe-load)', 'lib/'),
+    only('load/schedule', 'load/plan/(plan|schedules|limits|request-limit|describe-load)', 'lib/'),
     // Scenarios know protocols only by their interface, and the HTTP client knows nothing of scenarios.
     only(
       'load/generator/scenario',

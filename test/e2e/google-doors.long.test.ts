@@ -121,7 +121,7 @@ it(
     await cluster.wellFormed();
     await cluster.submit(withUsers(planText(iap.url, `duration: 40s, ${allowing(auth, 2)}`)), 'signed');
     await cluster.runReaches('aborted');
-    const { run, totals } = await cluster.client.get<RunReport>('/result');
+    const { run, totals } = await cluster.report();
     expect([run.state, run.ended]).toEqual(['aborted', expect.stringContaining('raise auth.maxRequestsPerSecond')]);
     expect([totals.requests, totals.failedRequests, google.calls.length]).toEqual([iap.admitted.length, 0, 9]);
   },

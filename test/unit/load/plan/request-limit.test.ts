@@ -6,6 +6,8 @@ import { emptyTimeline, type Span } from '../../../../node/src/load/measure/time
 import { schedulesOf } from '../../../../node/src/load/plan/schedules.ts';
 import { changedLoads } from '../../../../node/src/load/schedule/requested-change.ts';
 import { latestTerms } from '../../../../node/src/load/schedule/schedule-tables.ts';
+import { headlineOfCapacity } from '../../../../node/src/report/capacity/words.ts';
+import { searchAgainst } from '../judge/capacity/simulated-search.ts';
 import { planOf, refusalsOf } from './a-plan.ts';
 
 const signed = { type: 'google', audience: 'https://shop.example/*', selfSigned: true };
@@ -78,6 +80,19 @@ describe('a plan with selfSigned', () => {
     expect(allowed(9_000, 21)).toMatchObject({ maxPerSecond: 1_000, maxRequestsPerSecond: 3_000 });
     expect(allowed(9_000, 80)).toMatchObject({ maxPerSecond: 250 });
   });
+});
+
+it('a search ends at the limit, and says how to raise it', async () => {
+  const config = JSON.stringify({
+    baseUrl: 'https://127.0.0.1',
+    duration: '1m',
+    auth: { ...signed, maxRequestsPerSecond: 15 },
+  });
+  // The simulation gives no tokens, so the step brings its own.
+  const scenarios = '[{ name: shop, steps: [{ request: { path: /, headers: { Authorization: Bearer a } } }] }]';
+  const capacity = await searchAgainst({ responseMs: () => 2 }, { max: 100, plan: { config, scenarios } });
+  expect([capacity.outcome, capacity.runs.map(({ ratePerSecond }) => ratePerSecond)]).toEqual(['max', [10, 15, 15]]);
+  expect(headlineOfCapacity(capacity).notes).toEqual([expect.stringContaining('raise auth.maxRequestsPerSecond')]);
 });
 
 it.each<[string, readonly number[], readonly number[], boolean]>([
