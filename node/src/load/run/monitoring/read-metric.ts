@@ -2,6 +2,7 @@ import { groupBy } from '../../../lib/collections.ts';
 import { clip } from '../../../lib/text/clip.ts';
 import { formatCount } from '../../../lib/text/format-number.ts';
 import { type MetricQuery, monitoringLimits } from '../../plan/monitoring.ts';
+import { maskQuery } from '../../secrets/mask-query.ts';
 import { lookbackMs, silenceQuery } from './find-gaps.ts';
 import { type Answers, readingFrom, type SampleTimes } from './place-samples.ts';
 import { partsOf } from './promql.ts';
@@ -64,7 +65,8 @@ export async function unmatchedIn(
   const [quick, range] = [hurried(source, () => warningWithinMs), { startMs: atMs, endMs: atMs, stepMs: 60_000 }];
   try {
     for (const each of mayLackSeries ? selectors.slice(0, maxSelectors) : [])
-      if ((await queryRange(quick, `count(${each})`, range, signal)).series.length === 0) return clip(each, 120);
+      if ((await queryRange(quick, `count(${each})`, range, signal)).series.length === 0)
+        return clip(maskQuery(each), 120);
   } catch (error) {
     if (!(error instanceof QueryFailure)) throw error;
   }
