@@ -60,7 +60,7 @@ interface Sent {
 }
 
 /** Sends a drawn request, whose path differs from all others unless it is a favourite. */
-async function sendDrawn(random: Random, port: number, to: string, number: number): Promise<Sent> {
+async function sendDrawn(random: Random, port: number, to: string, number: number, isWholeUrl: boolean): Promise<Sent> {
   const user = random.pick(users);
   const method = random.pick(['GET', 'GET', 'GET', 'GET', 'HEAD', 'POST']);
   const endings = [
@@ -72,7 +72,7 @@ async function sendDrawn(random: Random, port: number, to: string, number: numbe
     '',
   ];
   const path = `/${to}/${random.pick(endings)}`;
-  const { status, bytes } = await send(port, method, path, {
+  const { status, bytes } = await send(port, method, isWholeUrl ? `http://${to}.example${path}` : path, {
     host: `${to}.example`,
     'user-agent': random.pick(agents),
     referer: 'https://secret.example/?a=b',
@@ -115,12 +115,14 @@ it.for(seeds)(
     const collector = random.pick(Object.keys(prefixes));
     const isNamed = !collector.startsWith('unnamed');
     const hasLength = site === 'one server' && seed % 4 < 2;
-    const hostField = random.pick(['leading', 'keyed', 'bare', 'quoted']);
+    const hostField = random.pick(['leading', 'before a list', 'url', 'keyed', 'bare', 'quoted']);
     const client = site === 'hosts' ? '<client>' : random.pick(['<client>', '<client>', '<noClient>', '<namedClient>']);
     function drawServer(name: string, program = random.pick(programs)): Server {
       const host = (place: string, text: string): string => (site === 'hosts' && hostField === place ? text : '');
       const before =
-        host('leading', '<host>:443 ') || (client === '<client>' && random.chance(0.3) ? '<forwarded> ' : '');
+        host('leading', '<host>:443 ') ||
+        host('before a list', '<host>:443 <forwarded> ') ||
+        (client === '<client>' && random.chance(0.3) ? '<forwarded> ' : '');
       const more = [
         random.chance(0.8) ? '<headers>' : [],
         host('quoted', '- "<host>"') || [],
@@ -163,7 +165,15 @@ it.for(seeds)(
       const server = Math.min(at, servers.length - 1);
       // The last requests are all the same, so that syslog can fold their lines.
       const [source, own] = number < 90 ? [random, number] : [new Random(seed, 'same'), 90];
-      sent.push(await sendDrawn(source, proxyPort ?? ports[server]!, targets[at]!, own));
+      sent.push(
+        await sendDrawn(
+          source,
+          proxyPort ?? ports[server]!,
+          targets[at]!,
+          own,
+          site === 'hosts' && hostField === 'url',
+        ),
+      );
       counts.set(servers[server]!.name, (counts.get(servers[server]!.name) ?? 0) + 1);
     }
     // The ingress answers this itself.
@@ -201,10 +211,11 @@ it.for(seeds)(
     if (site === 'hosts' && hostField === 'quoted') {
       expect([rows, doubts], drawn).toEqual([all, expect.stringMatching(/2 values of quoted field.*host=\$host/)]);
     } else if (site === 'hosts') {
-      const isChosen = hostField === 'keyed' || (hostField === 'leading' && collector === 'unnamed');
+      const isLeading = hostField === 'leading' || hostField === 'before a list';
+      const isChosen = hostField === 'keyed' || hostField === 'url' || (isLeading && collector === 'unnamed');
       expect(rows, drawn).toEqual(isChosen ? rowsTo('shop') : all);
       expect(isChosen ? said : doubts, drawn).toContain(hostField === 'bare' ? '2 values of field' : 'wiki.example');
-      const name = `wiki.example${hostField === 'leading' ? ':443' : ''}`;
+      const name = `wiki.example${isLeading ? ':443' : ''}`;
       await expectRows(`access.log ${isChosen ? '--host wiki.example' : `--source ${name}`}`, rowsTo('wiki'));
     } else if (site === 'proxy' && !isNamed) {
       expect([rows, doubts], drawn).toEqual([[...all, ...all].sort(), expect.stringContaining('in the log twice')]);

@@ -4,7 +4,7 @@ import { cloudKeys, readCloudEntry } from '../../../node/src/import/log/cloud-en
 import { fieldParser } from '../../../node/src/import/log/json-fields.ts';
 import { orNull } from '../../../node/src/lib/or-null.ts';
 import { detectLayout } from '../../../node/src/import/log/layout.ts';
-import { entry, importLog, line } from './logs.ts';
+import { entry, importLog, line, many } from './logs.ts';
 
 const file = { name: 'a.log', argument: 'a.log', isGzip: false };
 const two = line(0, '/a') + line(1, '/b');
@@ -44,6 +44,40 @@ it.each([' host=NAME', ' rt=0.001 host="NAME:443" upstream_host=x.test'])('takes
   const lineTo = (host: string, path: string) => `${line(0, path).trim()}${field.replace('NAME', host)}\n`;
   const text = (lineTo('A.test', '/a') + lineTo('b.test', '/b')).replaceAll('curl/8', 'x host=c.test y');
   expect((await importLog(text, { host: ['a.test'] })).paths).toEqual(['/a']);
+});
+
+const clientLists = [
+  '192.0.2.1',
+  '192.0.2.1, 198.51.100.7',
+  'unknown, 2001:db8::7',
+  '-',
+  '"192.0.2.1, 192.0.2.2"',
+  '"-"',
+];
+
+it.each<readonly [string, (host: string, clients: string, path: string) => string]>([
+  ['before the forwarded clients', (host, clients, path) => line(0, path).replace('192.0.2.7', `${host} ${clients}`)],
+  ['before them and the proxy', (host, clients, path) => `${host}:443 ${clients} ${line(0, path)}`],
+  ['before the proxy and them', (host, clients, path) => `${host} ${line(0, path).replace(' ', ` ${clients} `)}`],
+  ['in the request line', (host, _, path) => line(0, `http://${host}:8080${path}`)],
+])('takes the busiest host %s', async (_, lineOf) => {
+  const linesTo = (host: string, times: number): string =>
+    many(times * clientLists.length, (n) =>
+      lineOf(`${host}.example`, clientLists[n % clientLists.length]!, `/${host}/${n}`),
+    );
+  const text = linesTo('wiki', 1) + linesTo('shop', 2);
+  const { paths, summary } = await importLog(text);
+  expect(paths).toEqual(Array.from({ length: 12 }, (_, n) => `/shop/${n}`));
+  expect(summary).toContain('also has requests to wiki.example');
+  expect(summary).not.toMatch(/not sure|192\.0|db8|account7/);
+  expect((await importLog(text, { host: ['wiki.example'] })).paths).toHaveLength(6);
+});
+
+it('leaves out a search for an open proxy without a doubt, and prints no odd host', async () => {
+  const { paths, summary } = await importLog(
+    line(0, 'http://proxy.example\\x1b[2J/') + many(200, (n) => line(n, `/${n}`)),
+  );
+  expect([paths.length, /not sure|\[2J/.test(summary)]).toEqual([200, false]);
 });
 
 it('does not stretch a log back to the start of a WebSocket', async () => {

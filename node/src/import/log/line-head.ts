@@ -52,6 +52,13 @@ const maxLength = 2_000;
 /** In vhost_combined, a name comes before the client. An address there could be the client's, so it is no host. */
 const virtualHost = /^\s*((?=[\d.]*[a-z_-])\w[\w.-]*)(?::(\d+))? \S*[\d.:]\S* - /i;
 
+const oneClient = String.raw`"?(?:\d+\.\d+\.\d+\.\d+(?::\d+)?|[\da-f]*:[\da-f]*:[\da-f:.]*|unknown|-)"?,?`;
+/** After a host, X-Forwarded-For may stand for the client or beside it, and has any number of addresses, even none. */
+const clientsAfterName = new RegExp(
+  String.raw`^(\s*(?=[\d.]*[a-z_-])\w[\w.-]*(?::\d+)? )(?:${oneClient} )+(?=- \S)`,
+  'i',
+);
+
 /** A word before the client may have a key, brackets, the number of a process or a colon. */
 const wrappedName = /^(\w{1,40}=(?=[^=]))?[[(<{"]?(.*?)(\[\d+\](?=:))?[\])>}"|]?:?$/;
 /** gunicorn on a Unix socket logs nothing before the dash of the ident. */
@@ -118,9 +125,10 @@ function parseHead(coloured: string): Head {
     for (let group = 1; group < match.length; group++)
       parts.sources.push({ field: fields[group - 1]!, name: match[group]!, kind: 'writer' });
   }
-  takeWords(text.slice(at).match(word) ?? [], parts);
+  const rest = text.slice(at).replace(clientsAfterName, (_, name: string) => `${name}0.0.0.0 `);
+  takeWords(rest.match(word) ?? [], parts);
   const { fields, sources, personal } = parts;
-  const [, host, port] = virtualHost.exec(text) ?? [];
+  const [, host, port] = virtualHost.exec(text.slice(0, at) + rest) ?? [];
   if (host === undefined) return { fields: fields.join(' '), host, hostMayBeUser: false, sources, personal };
   const ports = port === undefined ? [] : [{ field: 'port', name: `port:${port}`, kind: 'port' } as const];
   return {

@@ -15,10 +15,10 @@ const requestLine = /^([A-Z][A-Z_-]*) +([^ ]+)(?: +HTTP\/[\d.]+)? *$/;
 const controls: Readonly<Record<string, string>> = { b: '\b', n: '\n', r: '\r', t: '\t', v: '\v' };
 
 /**
- * Reads a line of nginx or Apache, which has one character for each byte. The host of a whole URL is only what a client
- * claims, and one behind a prefix may be a machine, so they count only with `usesUrlHost`.
+ * Reads a line of nginx or Apache, which has one character for each byte. A host behind a prefix may be a machine, so
+ * it counts only if the import `filtersHost`.
  */
-export function readServerLine(line: string, formats: LineFormats, usesUrlHost: boolean): Reading {
+export function readServerLine(line: string, formats: LineFormats, filtersHost: boolean): Reading {
   const fields = commonFields.exec(line);
   const time = fields && timeOf(fields[1]!);
   if (fields === null || time?.zoneMinutes == null) return 'unreadable';
@@ -33,14 +33,13 @@ export function readServerLine(line: string, formats: LineFormats, usesUrlHost: 
   // A WebSocket is left out anyway, and may have begun hours before the rest of the log.
   const { timeMs, mayBeEnd } = status === 101 ? { timeMs: loggedMs, mayBeEnd: false } : startOf(loggedMs, format, tail);
   const named = head.host ?? hostIn(format.valueOf(tail, 'host='));
-  const behindPrefix = usesUrlHost ? head.sources.find(({ field }) => field === 'host') : undefined;
-  const claimed = usesUrlHost ? (hostIn(behindPrefix?.name) ?? host) : '';
+  const behindPrefix = filtersHost ? head.sources.find(({ field }) => field === 'host') : undefined;
   return {
     timeMs,
     mayBeEnd,
     zoneMinutes: time.zoneMinutes,
     layer: webServer,
-    host: named ?? claimed,
+    host: named ?? hostIn(behindPrefix?.name ?? (host || undefined)) ?? '',
     hostMayBeUser: named === undefined ? behindPrefix?.kind === 'name' : head.hostMayBeUser,
     method: fields[2] ?? unusual?.[1] ?? '',
     path,

@@ -175,8 +175,10 @@ function replicaDoubt({ sites, wantedHost }: AccessLog, { site, elsewhere }: Sel
 }
 
 /** A server whose format has changed names its host in only some lines. But so does a proxy, beside its backend. */
-function noHostDoubt({ sites, wantedHost }: AccessLog, { site, elsewhere }: Selection): string | null {
-  const hosts = [site, ...elsewhere.keys()].flatMap((each) =>
+function noHostDoubt({ sites, wantedHost }: AccessLog, { site, elsewhere, taken }: Selection): string | null {
+  // Nearly every public server gets a few whole URLs, from those who look for an open proxy.
+  const others = [...elsewhere].flatMap(([other, count]) => (count * 100 > taken ? other : []));
+  const hosts = [site, ...others].flatMap((each) =>
     sites[each]!.layer === sites[site]!.layer ? sites[each]!.host : [],
   );
   const named = hosts.find(isName);
