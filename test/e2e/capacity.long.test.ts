@@ -5,6 +5,7 @@ import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { deferred } from '../../node/src/lib/async/deferred.ts';
 import type { Capacity } from '../../node/src/load/judge/capacity/capacity.ts';
 import { openServer } from '../integration/load/generator/run-iterations.ts';
+import { freePorts } from '../support/ports.ts';
 import { TestCluster } from './support/cluster.ts';
 import { planFile, smallPlan } from './support/plan-file.ts';
 import { Started } from './support/started.ts';
@@ -54,7 +55,9 @@ async function startSearch(status: number, options: readonly string[]): Promise<
 
 it('searches from this machine, and reports every request that the target got', async () => {
   const out = join(directory, 'capacity.html');
+  const metricsAddress = `127.0.0.1:${(await freePorts(1))[0]!}`;
   const search = await startSearch(200, [
+    `--metrics-addr=${metricsAddress}`,
     '--duration',
     '5s',
     '--generators',
@@ -64,6 +67,8 @@ it('searches from this machine, and reports every request that the target got', 
     '--baseline',
     directory,
   ]);
+  await search.firstRequest;
+  expect(await (await fetch(`http://${metricsAddress}/metrics`)).text()).toContain('# TYPE');
   const { code, outcome, runs } = await search.ended();
   expect(code === 0).toBe(outcome === 'max' || outcome === 'found');
   expect(runs.length).toBeGreaterThan(0);

@@ -287,7 +287,7 @@ export const settings = {
     'LOG_FORMAT',
     oneOf(['text', 'json']).nullable().default(null),
     'text on a terminal, else json',
-    'text is for people; json writes one object per line.',
+    'text is for people; json writes one object per line. For `tutti run` and `tutti capacity`, the default is always text.',
   ),
   logLevel: setting(
     'LOG_LEVEL',

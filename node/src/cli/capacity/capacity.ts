@@ -28,16 +28,19 @@ import { progressLine, type ProgressLine } from '../terminal/progress-line.ts';
 import { type BaselineOptions, withBaseline } from '../results/baseline-option.ts';
 import { deliver } from '../results/deliver.ts';
 import { runSearch } from './run-search.ts';
-import { clusterRunner, localRunner } from './runners.ts';
+import { clusterRunner, type LocalOptions, localRunner } from './runners.ts';
 import { systemClock, waitUntil } from '../../lib/clock.ts';
 
 export interface CapacityOptions
-  extends ClusterOptions, PassEnvOptions, BaselineOptions, Omit<PlanOverrides, 'rate' | 'users' | 'iterations'> {
+  extends
+    ClusterOptions,
+    LocalOptions,
+    PassEnvOptions,
+    BaselineOptions,
+    Omit<PlanOverrides, 'rate' | 'users' | 'iterations'> {
   readonly max: number;
   readonly min?: number;
   readonly load?: string;
-  readonly generators?: string;
-  readonly allowCode?: true;
   readonly cluster?: true;
 }
 
@@ -68,6 +71,8 @@ export async function capacity(file: string, options: CapacityOptions): Promise<
     throw invalid('--generators is for this machine; the nodes of a cluster have the setting GENERATORS');
   if (isCluster && options.allowCode)
     throw invalid('--allow-code is for this machine; the nodes of a cluster have the setting PLAN_ALLOW_CODE');
+  if (isCluster && (options.metricsAddr ?? 'none') !== 'none')
+    throw invalid('--metrics-addr is for this machine; the nodes of a cluster serve /metrics themselves');
   const unknown = out.find((name) => !/\.(html?|md|json)$/i.test(name));
   if (unknown !== undefined)
     throw invalid(`--out: ${visibleText(unknown)} must end in .html, .md or .json; --json prints JSON`);
@@ -80,9 +85,7 @@ export async function capacity(file: string, options: CapacityOptions): Promise<
   const searched = await withRaisedLoad(await withBaseline(given, options, use), options.load);
   const loaded = { ...searched, arrivals };
   const limits = limitsOf(options, planOf(loaded.plan, loaded.raised));
-  const run = isCluster
-    ? clusterRunner(clientOf(options), passedEnv)
-    : localRunner(generators, options.allowCode === true, passedEnv);
+  const run = isCluster ? clusterRunner(clientOf(options), passedEnv) : localRunner(options, passedEnv);
   await checkTargets(out);
   if (!isCluster && variable('TUTTI_NODES') !== null)
     printNote('note: the load comes from this machine; to use TUTTI_NODES, add --cluster');

@@ -25,6 +25,7 @@ export function addCapacityCommand(program: Command): void {
     .addOption(arrivalsOption())
     .option('--generators <count>', 'number of generator processes of this machine [GENERATORS, default: one per core]')
     .option('--allow-code', 'let the plan run its own code, with your permissions and no sandbox [PLAN_ALLOW_CODE]')
+    .option('--metrics-addr <address>', 'where to serve GET /metrics during each run (default: none)')
     .option('--cluster', 'send the load from a cluster; --node implies this')
     .option('--quiet', 'show no progress')
     .addHelpText(

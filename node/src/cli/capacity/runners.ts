@@ -1,11 +1,12 @@
 import { randomUUID } from 'node:crypto';
-import { createLog } from '../../lib/logger.ts';
 import type { LoadedPlan } from '../../load/editing.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { runStandalone, withShownTarget } from '../../load/running.ts';
 import { configuredOutputs } from '../../outputs/configured.ts';
-import { readSettings } from '../../settings/read.ts';
+import { metricsOutput } from '../../outputs/metrics-port.ts';
+import { readingToken, readSettings } from '../../settings/read.ts';
 import type { ClusterClient } from '../cluster/client.ts';
+import { commandLog } from '../terminal/command-log.ts';
 import type { ProgressLine } from '../terminal/progress-line.ts';
 import { envNamesIn, localSecretReader, type PassedEnv } from '../plan/pass-env.ts';
 import { followRun } from '../cluster/follow-run.ts';
@@ -14,13 +15,25 @@ import { notesOn, sendPlan } from '../cluster/submit.ts';
 /** Runs a plan to its end, or until `signal` stops it, and returns its report. */
 export type Runner = (plan: LoadedPlan, line: ProgressLine, signal: AbortSignal) => Promise<RunReport>;
 
+/** The options of a search that only this machine has. */
+export interface LocalOptions {
+  readonly generators?: string;
+  readonly allowCode?: true;
+  readonly metricsAddr?: string;
+  readonly quiet?: true;
+}
+
 /** Sends the load from this machine. Throws SETTINGS_INVALID. */
-export function localRunner(generators: string | undefined, allowCode: boolean, passedEnv: PassedEnv = {}): Runner {
+export function localRunner(options: LocalOptions, passedEnv: PassedEnv = {}): Runner {
+  const { generators, allowCode, metricsAddr = 'none', quiet } = options;
   const settings = readSettings(process.env, {
     ...(generators !== undefined && { generators }),
     ...(allowCode && { allowCode: 'true' }),
+    metricsAddress: metricsAddr,
   });
-  const log = createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => ({}) });
+  const log = commandLog(settings, quiet);
+  const { metricsAddress: address, apiHostNames } = settings;
+  const served = address === null ? [] : [metricsOutput(log, address, apiHostNames, readingToken(settings))];
   const readSecrets = localSecretReader(settings, passedEnv);
   return async ({ plan, text, files }, line, signal) => {
     return runStandalone({
@@ -31,7 +44,7 @@ export function localRunner(generators: string | undefined, allowCode: boolean, 
       readSecrets,
       signal,
       log,
-      outputs: await configuredOutputs(settings, process.env, { file: undefined }, log),
+      outputs: [...served, ...(await configuredOutputs(settings, process.env, { file: undefined }, log))],
       onProgress: (progress, live) => line.show(progress, live),
     });
   };

@@ -131,8 +131,8 @@ async function run(file: string | undefined, options: RunOptions, command: Comma
   const settings = settingsFor(options);
   const { metricsAddress } = settings;
   const metricsToken = metricsAddress === null ? null : readingToken(settings);
-  const { createLog } = await import('../../lib/logger.ts');
-  const log = createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => ({}) });
+  const { commandLog } = await import('../terminal/command-log.ts');
+  const log = commandLog(settings, options.quiet);
   const { GeneratorLauncher } = await import('../../load/run/generators/generator-launcher.ts');
   const launcher = new GeneratorLauncher({ log, niceCommand: null });
   // Start the generators now, so that they load their code while this process loads the rest of its own.

@@ -16,6 +16,7 @@ import { chartLines, type Plot, plotOf } from './chart.ts';
 import {
   gaugedRuns,
   headlineOfCapacity,
+  listedRuns,
   runGaugeTitle,
   runTable,
   resultText,
@@ -42,7 +43,7 @@ export function renderCapacityText(given: Capacity, { color, width }: TextOption
     '',
   );
   const painted = lines.map((line, at) => {
-    const tone = toneOf(capacity.runs[at]!);
+    const tone = toneOf(listedRuns(capacity.runs)[at]!);
     return tone === 'bad' ? colors.red(line) : tone === 'warning' ? colors.yellow(line) : line;
   });
   const plot = plotOf(capacity, 'p95');
@@ -87,7 +88,7 @@ export function renderCapacityHtml(capacity: Capacity): string {
     facts: [
       ['Target', target],
       ['Allowed rates', `${shortRate(minPerSecond)} to ${shortRate(maxPerSecond)} iterations/s`],
-      ['Runs', formatCount(runs.length)],
+      ['Runs', formatCount(listedRuns(runs).length)],
     ],
     headline: headlineOfCapacity(capacity),
     explanation: note(ruleNote(capacity)),

@@ -56,7 +56,11 @@ export function headlineOfCapacity(capacity: Capacity): Headline {
   return { ...noted, outcome: `${headline.outcome} in doubt`, tone: 'warning', reason: `${headline.reason}; ${doubt}` };
 }
 
-const numberOf = (run: SearchRun, runs: readonly SearchRun[]): string => formatCount(runs.indexOf(run) + 1);
+/** Probes of recovery say nothing about a rate, so one is listed only if the search ended with it. */
+export const listedRuns = (runs: readonly SearchRun[]): readonly SearchRun[] =>
+  runs.filter((run) => run.purpose !== 'probe' || run === runs.at(-1));
+
+const numberOf = (run: SearchRun, runs: readonly SearchRun[]): string => formatCount(listedRuns(runs).indexOf(run) + 1);
 
 function disagreementText({ failed, held }: Disagreement, runs: readonly SearchRun[]): string {
   const figures = (run: SearchRun): string => `${atRate(run)} with p95 ${formatTime(run.response, 'p95')}`;
@@ -145,9 +149,9 @@ export function resultText({ purpose, result }: SearchRun): string {
   return resultWords[result];
 }
 
-/** Returns a row for each run, in the order in which they were made. */
+/** Returns a row for each listed run, in the order in which they were made. */
 export function runTable({ runs }: Capacity): Table<SearchRun> {
-  return tableOf('Runs', runs, [
+  return tableOf('Runs', listedRuns(runs), [
     figure('Run', (run) => numberOf(run, runs)),
     figure('Iterations/s', (run) => shortRate(run.ratePerSecond)),
     figure('Requests/s', (run) => shortRate(run.requestsPerSecond)),
@@ -181,11 +185,13 @@ export function toneOf({ result, purpose }: SearchRun): Tone {
   return result === 'failed' ? 'bad' : 'warning';
 }
 
-export function ruleNote({ thresholds, arrivals }: Capacity): string {
+export function ruleNote({ thresholds, arrivals, runs }: Capacity): string {
   const own = thresholds.length === 0 ? '' : ` It must also meet ${thresholds.join('; ')}.`;
   const spacing =
     arrivals === 'random'
       ? 'Arrivals were random.'
       : 'Arrivals were even; --arrivals random adds the bursts of real users.';
-  return `A rate passes if few requests fail and the target keeps up with every step.${own} ${spacing}`;
+  const probes = runs.length - listedRuns(runs).length;
+  const folded = probes === 0 ? '' : ` Not listed: ${formatCounted(probes, 'check')} for recovery from an overload.`;
+  return `A rate passes if few requests fail and the target keeps up with every step.${own} ${spacing}${folded}`;
 }

@@ -98,6 +98,11 @@ describe('the search', () => {
     expect(steps(capacity).slice(0, 4)).toEqual(['10 held', '20 held', '40 failed', '10 failed']);
     expect(capacity.runs[2]!.sentMs).toBeLessThanOrEqual(6_000);
     expectFound(capacity, 21.3);
+    const probes = capacity.runs.filter(({ purpose }) => purpose === 'probe').length;
+    const text = renderCapacityText(capacity, { color: false, width: 400 });
+    const numbers = text.match(/^ *\d+(?= +[\d.]+ +[\d.]+ )/gm)!.map(Number);
+    expect(numbers).toEqual(Array.from({ length: capacity.runs.length - probes }, (_, at) => at + 1));
+    expect(text).toContain(`Not listed: ${probes} checks for recovery`);
   });
 
   it('gives up on a target that does not recover', async () => {
