@@ -273,5 +273,5 @@ it('the variables alone send nothing, and a collector that never responds costs 
 
   const ended = await tutti(run, { ...environment, OTEL_EXPORTER_OTLP_TIMEOUT: '500', OTLP_ENABLED: 'true' });
   expectCompleted(ended);
-  expect(ended.stderr.match(/could not push metrics.*no response.*the last push/g)).toHaveLength(1);
+  expect(ended.stderr.match(/WARN: could not push metrics.*no response.*the last push/g)).toHaveLength(1);
 });
