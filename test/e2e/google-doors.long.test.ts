@@ -116,8 +116,8 @@ it(
     const { google, iap, environment, auth } = await prepare();
     refuseAtFirst(google, 6);
     const cluster = await clusterForTest(3);
-    const settings = { ...environment, PLAN_GOOGLE_ROLE_WAIT_SECS: '600', CLUSTER_CONFIG_TIMEOUT_SECS: '15' };
-    for (const { id } of cluster.members) cluster.startNode(id, {}, settings);
+    const settings = { ...environment, PLAN_GOOGLE_ROLE_WAIT_SECS: '600' };
+    for (const { id } of cluster.members) cluster.startNode(id, { 'config-timeout-secs': '15' }, settings);
     await cluster.wellFormed();
     await cluster.submit(withUsers(planText(iap.url, `duration: 40s, ${allowing(auth, 2)}`)), 'signed');
     await cluster.runReaches('aborted');
