@@ -64,9 +64,7 @@ it('the plan sends each path byte for byte, only to its base URL, and fails with
     line(n, (n % 5 === 4 ? `http://${other}` : '') + (n % 2 ? asNginx : asApache)(path), statusOf(path), methodOf(n)),
   );
   const { tutti, contents } = folderWith({ 'a.log': lines.join('') });
-  const imported = await tutti(
-    `import a.log --source 127.0.0.1 --source unnamed --base-url http://127.0.0.1:${port}/base/ --out plan.yaml`,
-  );
+  const imported = await tutti(`import a.log --base-url http://127.0.0.1:${port}/base/ --out plan.yaml`);
   expect(imported.stderr).toContain('has 295 of 295 requests');
   expect(JSON.stringify([imported, { ...contents(), 'a.log': '' }])).not.toMatch(/192\.0\.2|account7/);
 

@@ -1,6 +1,7 @@
 import { type LogEntry, type Reading, splitTarget } from './entry.ts';
 import type { LineFormat, LineFormats } from './line-format.ts';
 import { readHead } from './line-head.ts';
+import { address } from './names.ts';
 import { parseTime, type WrittenTime } from '../../lib/text/times.ts';
 
 const webServer = 'the web server';
@@ -34,12 +35,14 @@ export function readServerLine(line: string, formats: LineFormats, filtersHost: 
   const { timeMs, mayBeEnd } = status === 101 ? { timeMs: loggedMs, mayBeEnd: false } : startOf(loggedMs, format, tail);
   const named = head.host ?? hostIn(format.valueOf(tail, 'host='));
   const behindPrefix = filtersHost ? head.sources.find(({ field }) => field === 'host') : undefined;
+  // An address in a URL names no site, so it counts only if the import asks for a host.
+  const inUrl = host !== '' && (filtersHost || !address.test(host)) ? host : undefined;
   return {
     timeMs,
     mayBeEnd,
     zoneMinutes: time.zoneMinutes,
     layer: webServer,
-    host: named ?? hostIn(behindPrefix?.name ?? (host || undefined)) ?? '',
+    host: named ?? hostIn(behindPrefix?.name ?? inUrl) ?? '',
     hostMayBeUser: named === undefined ? behindPrefix?.kind === 'name' : head.hostMayBeUser,
     method: fields[2] ?? unusual?.[1] ?? '',
     path,

@@ -30,7 +30,9 @@ describe('a search', () => {
     expect(headlineOfCapacity(capacity)).toMatchObject({ outcome: 'Sustained in doubt', tone: 'warning' });
     const text = renderCapacityText(capacity, { color: false, width: 300, verbose: false });
     const rows = text.split('\n').filter((line) => /^ *\d+ +[\d.]+ +[\d.]+ +[\d.]+ m?s /.test(line));
-    expect(rows.map((row) => Number(row.trim().split(/ +/)[1]))).toEqual(capacity.runs.map((run) => run.ratePerSecond));
+    expect(rows.map((row) => Number(row.trim().split(/ +/)[1]))).toEqual(
+      capacity.runs.filter(({ purpose }) => purpose !== 'probe').map((run) => run.ratePerSecond),
+    );
     for (const medium of [text, renderCapacityMarkdown(capacity), renderCapacityHtml(capacity)])
       expect(medium).toMatch(
         /runs disagree: run 2 failed at 12\/s with p95 ≥ [\d.]+ s .*but run \d+ passed at 12\/s with p95 1\d\d ms/,

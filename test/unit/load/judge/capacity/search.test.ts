@@ -100,7 +100,7 @@ describe('the search', () => {
     expectFound(capacity, 21.3);
     const probes = capacity.runs.filter(({ purpose }) => purpose === 'probe').length;
     const text = renderCapacityText(capacity, { color: false, width: 400 });
-    const numbers = text.match(/^ *\d+(?= +[\d.]+ +[\d.]+ )/gm)!.map(Number);
+    const numbers = text.match(/^ *\d+(?= +[\d.]+ +[\d.]+ .*%)/gm)!.map(Number);
     expect(numbers).toEqual(Array.from({ length: capacity.runs.length - probes }, (_, at) => at + 1));
     expect(text).toContain(`Not listed: ${probes} checks for recovery`);
   });
