@@ -6,7 +6,6 @@ import { systemClock } from '../lib/clock.ts';
 import { TuttiError } from '../lib/errors.ts';
 import type { Log } from '../lib/log.ts';
 import { formatAddress, isWildcard } from '../lib/net/address.ts';
-import { refuseTokenInClear } from '../lib/net/bearer-token.ts';
 import { ownHostNames } from '../lib/net/host-header.ts';
 import { startHttpServer } from '../server/api/http/http-server.ts';
 import { apiScheme } from '../server/api/http/https.ts';
@@ -60,9 +59,6 @@ export async function startApiServer(options: ApiServerOptions): Promise<Running
     const desired = new DesiredStateStore(join(directory, 'desired-state.json'));
     const opening = { settings, environment, command, patience, log, directory, localUrl: url };
     const { provider, baseUrl } = await openProvider(opening);
-    // Processes and containers reach the api-server without leaving its machine.
-    if (settings.hostProvider === 'gce')
-      refuseTokenInClear(baseUrl, { token: settings.apiAuthToken, trustsNetwork: settings.trustNetwork });
     const { clock, unixMs } = { clock: systemClock, unixMs: Date.now };
     const token = new OwnToken(settings);
     opened.push(token.watch({ clock, log }));

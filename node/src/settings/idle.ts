@@ -61,7 +61,7 @@ function usesOf(read: Settings): readonly Use<SettingName>[] {
   const { configSource, discoveryMode, gcsApiEndpoint, timings } = read;
   return [
     {
-      when: 'CLUSTER_TLS_CERT_FILE is unset',
+      when: 'it is used in place of CLUSTER_TLS_CERT_FILE',
       isMet: read.tlsCertFile === null,
       names: [read.secretFile === null ? 'secret' : 'secretFile'],
     },

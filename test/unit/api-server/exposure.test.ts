@@ -34,6 +34,6 @@ it('starts no instances that would send the token to it over an untrusted networ
     API_SERVER_GCE_TEMPLATE: 'node',
   };
   const started = startApiServer({ settings: readSettings(environment), environment, log: silentLog });
-  await expect(started).rejects.toThrow(/api-server\.example:7070 unencrypted.*--trust-network/);
+  await expect(started).rejects.toThrow(/api-server\.example:7070 unencrypted.*API_TLS_CERT_FILE.*--trust-network/);
   expect(google.machines).toEqual([]);
 });

@@ -97,6 +97,7 @@ describe('config.traceUrl', () => {
   it.for([
     'https://console.cloud.google.com/traces/list?tid=${traceId}&project=my-project-123456&authuser=1',
     'https://g.example/explore?orgId=1&left={"datasource":"P214B5B846CF3925F","queries":[{"query":"${traceId}"}]}',
+    'https://t.example/shop-production-europewest1checkoutservice/${traceId}?entity=MTIzfEFQTXxBUFBMSUNBVElPTnw0NTY',
     'https://t.example/search?key=trace_id&session=${traceId}',
   ])('may be %s, as the refusal of a credential advises', (url) =>
     expect(parseAndWarn(withUrl(url))).toMatchObject({ plan: { traceUrl: url } }),
@@ -110,6 +111,7 @@ describe('config.traceUrl', () => {
     [withUrl('https://t.example/${traceId}?api_key=hunter2'), 'holds a credential in "api_key"'],
     [withUrl('https://t.example/#id=${traceId}&access_token=hunter2'), 'in "access_token"'],
     [withUrl('https://t.example/${traceId}?q=%7B%22password%22:%22hunter2%22%7D'), 'in "password"'],
+    [withUrl(`https://t.example/\${traceId}?t=abcd_${'x7Kq'.repeat(8)}`), 'holds a credential, which'],
     [withUrl('https://t.example/eyJhbGciOiJIUzI1NiJ9.e30.c2ln/${traceId}'), 'holds a credential, which'],
     [`${withUrl('https://t.example/${token}/${traceId}')}variables: { token: hunter22 }`, 'named like a credential'],
     [

@@ -55,7 +55,7 @@ describe('a setting that has no effect with the others', () => {
     const own = { CLUSTER_TLS_CERT_FILE: 'node.pem', CLUSTER_TLS_KEY_FILE: 'node.key', CLUSTER_TLS_CA_FILE: 'ca.pem' };
     expect(warningsOf(secret)).toEqual([]);
     expect(warningsOf({ ...secret, ...own })).toEqual([
-      expect.stringMatching(/^CLUSTER_SECRET: has no effect unless CLUSTER_TLS_CERT_FILE is unset/),
+      expect.stringMatching(/^CLUSTER_SECRET: has no effect unless it is used in place of CLUSTER_TLS_CERT_FILE/),
     ]);
   });
 

@@ -3,6 +3,7 @@ import type { ClientRequest, IncomingMessage } from 'node:http';
 import { IdleTimeout } from '../../lib/async/idle-timeout.ts';
 import { systemClock } from '../../lib/clock.ts';
 import { type ErrorCode, errorCodes, TuttiError } from '../../lib/errors.ts';
+import { isLoopback } from '../../lib/net/loopback.ts';
 import { nodeHttp } from '../../lib/net/node-http.ts';
 import { readUpTo } from '../../lib/read-up-to.ts';
 
@@ -45,6 +46,9 @@ const tokenRemedy = 'set API_AUTH_TOKEN to the token of the nodes, or API_AUTH_T
 
 /** Errors of a connection that was already open, so the request may have arrived. */
 const wasSent: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE']);
+
+/** With NODE_USE_ENV_PROXY, the default agent would take a token for loopback to the proxy, in clear text. */
+const directAgent = new nodeHttp.Agent({ keepAlive: true, timeout: 5_000 });
 
 export interface NodeConnection {
   /** PEM certificates of the only authorities to trust for https. If null, the defaults of Node.js apply. */
@@ -98,7 +102,8 @@ async function exchange(
   let response: IncomingMessage | null = null;
   const timeout = new IdleTimeout(systemClock, timeoutMs, () => stalled.abort());
   try {
-    const outgoing = request(url, { method, headers, signal, ...(ca == null ? {} : { ca: [...ca] }) });
+    const agent = !isSecure && isLoopback(url.hostname) ? directAgent : undefined;
+    const outgoing = request(url, { method, headers, signal, agent, ...(ca == null ? {} : { ca: [...ca] }) });
     // A connection may also fail after it has delivered the response.
     outgoing.on('error', () => undefined);
     if (largeRoutes.test(path)) outgoing.setHeader('connection', 'keep-alive, progress');

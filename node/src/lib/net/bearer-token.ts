@@ -22,13 +22,17 @@ export interface ApiCredentials {
 }
 
 /** Throws SETTINGS_INVALID if the token would cross an untrusted network in plain HTTP on its way to this URL. */
-export function refuseTokenInClear(url: string, { token, trustsNetwork = false }: ApiCredentials): void {
+export function refuseTokenInClear(
+  url: string,
+  { token, trustsNetwork = false }: ApiCredentials,
+  remedy = 'Use HTTPS or a tunnel such as ssh -L',
+): void {
   if (token === null || trustsNetwork) return;
   const { protocol, hostname, origin } = new URL(url);
   if (protocol === 'https:' || isLoopback(hostname)) return;
   throw new TuttiError(
     'SETTINGS_INVALID',
-    `the API token would cross the network to ${origin} unencrypted. Use HTTPS or a tunnel such as ssh -L. ` +
+    `the API token would cross the network to ${origin} unencrypted. ${remedy}. ` +
       'If nobody else can read this network, pass --trust-network or set TUTTI_TRUST_NETWORK=true',
   );
 }

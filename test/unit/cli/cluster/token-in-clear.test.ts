@@ -1,6 +1,8 @@
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { connectApiServer } from '../../../../node/src/cli/cluster/connect-api-server.ts';
 import { clientOf } from '../../../../node/src/cli/cluster/connect.ts';
+import { tutti } from '../../../e2e/support/tutti.ts';
+import { openServer } from '../../../integration/load/generator/run-iterations.ts';
 
 /** These tests only make the clients, so nothing is sent to any address. */
 const clients = [
@@ -31,4 +33,21 @@ it.each(clients)('%s takes plain HTTP on a trusted network, or without a token',
   expect(() => connect(url)).toThrow('unencrypted');
   vi.stubEnv('API_AUTH_TOKEN', '');
   expect(() => connect(url)).not.toThrow();
+});
+
+it('takes the token to loopback directly, although Node.js is told to use a proxy', { tags: 'long' }, async () => {
+  const seen: string[] = [];
+  const [node, proxy] = await Promise.all(
+    ['node', 'proxy'].map(async (name) => {
+      const { url, close } = await openServer((_request, response) => {
+        seen.push(name);
+        response.writeHead(403).end('{"error":{"code":"FORBIDDEN","message":"no"}}');
+      });
+      onTestFinished(close);
+      return url;
+    }),
+  );
+  const proxied = { NODE_USE_ENV_PROXY: '1', HTTP_PROXY: proxy!, http_proxy: proxy!, NO_PROXY: '', no_proxy: '' };
+  await tutti(['status', '--node', node!], { ...proxied, API_AUTH_TOKEN: 'correct-horse-battery' });
+  expect(new Set(seen)).toEqual(new Set(['node']));
 });

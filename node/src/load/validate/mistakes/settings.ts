@@ -18,6 +18,8 @@ export const settingMistakes = (plan: Plan): readonly Mistake[] => [
 
 /** Matches a name and its value in a query, a fragment or JSON. */
 const urlField = /(?<![\w.-])([\w.-]+)\]?(?:=|":\s*")([^&;#"]*)/g;
+/** Services mark their tokens with a prefix, as in `ghp_` and `glsa_`. Other random words may be the ids of a dashboard. */
+const prefixedToken = /(?<![\w-])[a-z]{2,10}[_-](?:[\w-]{1,60}[_-])?(?=[a-z\d]*[A-Z])(?=[A-Za-z]*\d)[A-Za-z\d]{20}/;
 /** A shorter password, such as `admin`, may be a word of the address by chance. */
 const minCredentialLength = 8;
 
@@ -28,7 +30,7 @@ function credentialInTraceUrl(plan: Plan): readonly Mistake[] {
   const [, field] = [...url.matchAll(urlField)].find(([, name, value]) => isSecret(name!, value!)) ?? [];
   const { known } = new RunSecrets(plan).mask;
   const hasKnown = url.split(/[/?&;#="]/).some((part) => part.length >= minCredentialLength && known.has(part));
-  if (field === undefined && !hasKnown && url.match(jsonWebToken) === null) return [];
+  if (field === undefined && !hasKnown && !prefixedToken.test(url) && url.match(jsonWebToken) === null) return [];
   const message = `holds a credential${field === undefined ? '' : ` in "${clip(field)}"`}, which reports would show; remove it, and let readers sign in to the site of the traces`;
   return [{ keys: ['config', 'traceUrl'], message }];
 }

@@ -21,7 +21,7 @@ export const planContentTypes = [
 
 export function checkToken(authorization: string | undefined, token: string | null): RequestRefusal {
   if (token === null || hasBearerToken(authorization, token)) return null;
-  const problem = authorization === undefined ? 'is missing' : 'does not match';
+  const problem = authorization === undefined ? 'is missing' : 'has the wrong token';
   return { status: 401, message: `the Authorization header ${problem}; send "Authorization: Bearer <API_AUTH_TOKEN>"` };
 }
 
