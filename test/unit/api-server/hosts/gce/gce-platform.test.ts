@@ -21,6 +21,7 @@ const settings = {
   API_SERVER_GCE_ZONE: 'z',
   API_SERVER_GCE_TEMPLATE: 'node',
   API_AUTH_TOKEN: token,
+  TUTTI_TRUST_NETWORK: 'true',
 };
 let google: FakeGoogleCloud;
 
