@@ -8,6 +8,7 @@ import { expect, it, type TestContext } from 'vitest';
 import type { LiveView } from '../../node/src/load/result/progress.ts';
 import type { RunPeriod } from '../../node/src/load/result/schema/report.ts';
 import { mapSteps } from '../../node/src/load/aggregate/report-input.ts';
+import { summarize } from '../../node/src/load/history/kept-run.ts';
 import { withoutSettings } from '../../scripts/lib/processes.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
 import { accessibilityProblems, browserTimeoutMs } from '../support/browser.ts';
@@ -41,7 +42,7 @@ async function runWithPage(context: TestContext, plan: string): Promise<string> 
   const flags = ['--open', '--metrics-addr', 'none'];
   const child = spawn('node/bin/tutti', ['run', join(directory, 'plan.yaml'), ...flags], {
     stdio: ['ignore', 'ignore', 'pipe'],
-    env: { ...withoutSettings(process.env), BROWSER: 'none' },
+    env: { ...withoutSettings(process.env), BROWSER: 'none', XDG_STATE_HOME: directory },
   });
   const ended = once(endWithUs(child), 'close');
   context.onTestFinished(async () => {
@@ -203,6 +204,52 @@ it('the page names the problems and the profile of a run, also in the history', 
   await page.route('**/runs/kept', (route) => route.fulfill({ json: ailing }));
   await page.reload();
   await expectPicture(page);
+  expect(faults).toEqual([]);
+});
+
+it('the history has one name and trend for an unnamed plan, and names a changed load', { timeout }, async (context) => {
+  const { page, faults } = await openTab(context);
+  const plan = shortPlan((await startTarget(context)).url);
+  const address = await runWithPage(context, plan);
+  await page.goto(address);
+  await button(page, 'New run').waitFor();
+  const first = (await liveViewAt(address)).run!.report;
+  const startAnother = async (text: string): Promise<void> => {
+    await button(page, 'New run').click();
+    await page.getByRole('textbox', { name: 'Plan' }).fill(text);
+    await button(page, 'Start').click();
+    await page.getByRole('heading', { level: 1, name: 'plan.yaml' }).waitFor();
+  };
+  await startAnother(plan);
+  await button(page, 'New run').waitFor();
+  const second = (await liveViewAt(address)).run!.report;
+  await startAnother(plan.replace('1s', '30m'));
+  await button(page, 'Change load').click();
+  await page.getByLabel('Iterations per second').fill('2');
+  await confirm(page, 'Apply');
+  await waitFor('the change to take effect', browserTimeoutMs, async () => {
+    const { report } = (await liveViewAt(address)).run!;
+    return report.run.durationMs > report.loadChanges[0]!.fromMs;
+  });
+  await button(page, 'Stop').click();
+  await confirm(page, 'Stop the run');
+  await button(page, 'New run').waitFor();
+
+  await page.getByRole('link', { name: 'History' }).click();
+  const changed = /5 iterations\/s, changed at \d+:\d\d \(5\/s to 2\/s\)/;
+  const rows = page.getByRole('table', { name: 'Runs' }).getByRole('row', { name: 'plan.yaml' });
+  await rows.first().getByText(changed).waitFor();
+  expect(await rows.count()).toBe(3);
+  for (const at of [0, 1]) await rows.nth(at).getByRole('checkbox').check();
+  await button(page, 'Compare').click();
+  await page.locator('.heading').getByText(changed).waitFor();
+
+  // A busy machine can spoil a verdict, which would keep the run out of its trend.
+  const { verdict } = reports.valid();
+  const runs = [second, first].map((each) => summarize({ ...each, verdict }, each.run.id, ''));
+  await page.route('**/runs', (route) => route.fulfill({ json: { runs, problems: [] } }));
+  await page.goBack();
+  await region(page, 'Trend of plan.yaml').waitFor();
   expect(faults).toEqual([]);
 });
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { actualLoadText } from '../../../node/src/load/figures/run.ts';
 import { TuttiError } from '../../../node/src/lib/errors.ts';
 import type { LoadChange } from '../../../node/src/load/schedule/requested-change.ts';
 import { checkFinished } from './checks.ts';
@@ -35,6 +36,7 @@ describe('a change of the load that a user asks for', () => {
     expect(await sim.untilOver()).toBe(true);
     const { report } = checkFinished(sim);
     expect(report.loadChanges).toMatchObject([{ ratePerSecond: 100, durationMs: 15_000 }]);
+    expect(actualLoadText(report)).toMatch(/, changed at 0:0\d \(\d+\/s to 100\/s, duration \d+ s to 15 s\)$/);
     expect(report.timeline!.find(({ fromMs }) => fromMs === 12_000)).toMatchObject({ started: 100 });
     expect(report.stages).toMatchObject([
       { fromMs: 0, planned: { to: 50 }, lacksMeasurements: true },

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { withLimitsOf } from '../load/judge/baseline/a-baseline.ts';
 import { summarize } from '../../../node/src/load/history/kept-run.ts';
+import { compareRuns } from '../../../node/src/load/judge/compare/compare.ts';
 import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
 import { overviewOf } from '../../../node/src/load/judge/findings/overview.ts';
 import { partsWithoutLimit, unresolvedThresholds } from '../../../node/src/load/judge/baseline/limits.ts';
@@ -45,6 +46,29 @@ it.each([
   const { headline } = overviewOf({ ...report, missingRegions: ['asia', 'west'], loadChanges });
   expect(headline.reason).toContain('no load came from regions asia, west, and the load was changed at 0:04');
   expect(headline.tone).toBe(tone);
+});
+
+it.each([
+  [['6/s to 2/s'], 'changed at 0:01 (6/s to 2/s)'],
+  [['users 2 to 4', 'duration 9 s to 20 s'], 'changed at 0:01 (users 2 to 4) and at 0:02 (duration 9 s to 20 s)'],
+  [
+    ['6/s to 2/s', '2/s to 3/s', '3/s to 4/s', '4/s to 5/s'],
+    'changed 4 times, first at 0:01 (6/s to 2/s) and last at 0:04 (4/s to 5/s)',
+  ],
+])('every text that names the load also names its changes: %j', (changes, text) => {
+  const events = changes.map(
+    (each, at) => ({ atMs: (at + 1) * 1_000, kind: 'loadChanged', text: `the load changed: ${each}` }) as const,
+  );
+  const loadChanges = events.map(({ atMs }) => ({ fromMs: atMs, durationMs: 9_000, ratePerSecond: 2, workers: null }));
+  const report = { ...valid, run: { ...valid.run, load: '6 iterations/s' }, events, loadChanges };
+  const outputs = [
+    renderHtml(report, { missing: 'it is not needed' }),
+    renderMarkdown(report).replaceAll('\\', ''),
+    renderReport(report, terminal),
+    renderRuns([summarize(report, 'key', '')], 1, terminal),
+    runText(compareRuns(valid, report).after),
+  ];
+  for (const output of outputs) expect(output).toContain(`6 iterations/s, ${text}`);
 });
 
 describe('skipped thresholds', () => {

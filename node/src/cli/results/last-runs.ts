@@ -28,7 +28,7 @@ export async function lastTwoRuns(
   const [last, ...earlier] = runs.filter(({ attempts }) => attempts > 0);
   if (last === undefined) throw lacking('no run to compare; run a plan twice');
   const after = await open(last);
-  // The list names an unnamed plan by its target, so only the result tells which plan it was.
+  // The list may name an unnamed plan by its target, so only the result tells which plan it was.
   const mayMatch = ({ plan }: KeptRun): boolean => after.run.planName === null || plan === last.plan;
   for (const run of earlier.filter(mayMatch)) {
     const before = await open(run);

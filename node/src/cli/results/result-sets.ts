@@ -96,7 +96,7 @@ async function historySet({ metadata, profile }: Plan, { history, connection = {
     );
   const [client, own] = [history === 'cluster' ? clientOf(connection) : null, ownHistory()];
   const { runs, problems }: RunList = await (client ? clusterRuns(client) : own.list());
-  // The list names an unnamed plan by its target, so only the result tells which plan it was.
+  // The list may name an unnamed plan by its target, so only the result tells which plan it was.
   const listedAs = metadata.name === null ? null : shortName(metadata.name)! + (profile ? ` (${profile})` : '');
   const ofPlan = runs.filter(({ plan }) => (listedAs ?? plan) === plan);
   // The newest runs tell whether a plan without any has been renamed.

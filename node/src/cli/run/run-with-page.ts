@@ -5,7 +5,6 @@ import { visibleLines } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import type { Log } from '../../lib/log.ts';
 import { PlanChecker } from '../../load/parsing.ts';
-import { withFileName } from '../../load/plan/plan-files.ts';
 import { type ReadSecrets, withSecretCheck } from '../../load/running.ts';
 import { LocalRuns, type LocalPlan, type LocalRunsOptions } from '../../server/standalone/local-runs.ts';
 import { startPageServer } from '../../server/standalone/page-server.ts';
@@ -32,7 +31,7 @@ export async function runWithPage(
   const checker = new PlanChecker({ clock: systemClock });
   const runs = new LocalRuns({
     checkPlan: withSecretCheck((...given) => checker.check(...given), readSecrets),
-    withBaseline: baseline === undefined ? undefined : (next) => compared(next, first, baseline),
+    withBaseline: baseline === undefined ? undefined : (next) => compared(next, baseline),
     async execute(...given) {
       await execute(...given);
       if (!signal.aborted) printNote(`the page stays at ${page.url} and can start another run; press Ctrl-C to end`);
@@ -58,10 +57,8 @@ export async function runWithPage(
 }
 
 /** Chooses the baseline anew, and without `--accept`, which holds only for the first run. Rejects with PLAN_INVALID. */
-function compared(next: LocalPlan, first: LocalPlan, baseline: string): Promise<LocalPlan> {
-  // An unnamed plan finds its earlier runs by its file, which the editor does not send.
-  const plan = withFileName(next.plan, next.plan.fileName ?? first.plan.fileName);
-  return withBaseline({ ...next, plan }, { baseline }, onThisMachine).catch((cause: unknown) => {
+function compared(next: LocalPlan, baseline: string): Promise<LocalPlan> {
+  return withBaseline(next, { baseline }, onThisMachine).catch((cause: unknown) => {
     throw new TuttiError('PLAN_INVALID', TuttiError.from(cause).message, { cause });
   });
 }

@@ -78,9 +78,30 @@ function missingRegionsText({ run, missingRegions = [] }: RunReport): string | n
   return `no load ${run.ended === null ? 'has come' : 'came'} from ${regions}`;
 }
 
-function loadChangeText({ loadChanges }: RunReport): string | null {
-  // One change has an element for each load that it affects.
-  const [firstMs, ...later] = new Set(loadChanges.map(({ fromMs }) => fromMs));
+/** One change has an element for each load that it affects. */
+const changeTimesMs = ({ loadChanges }: RunReport): readonly number[] => [
+  ...new Set(loadChanges.map(({ fromMs }) => fromMs)),
+];
+
+/** Describes the load of the plan and what became of it, such as "6 iterations/s, changed at 0:04 (6/s to 2/s)". */
+export function actualLoadText(report: RunReport): string | undefined {
+  const { run, events = [] } = report;
+  const changes = changeTimesMs(report).map((fromMs) => {
+    const details = events
+      .filter(({ kind, atMs }) => kind === 'loadChanged' && atMs === fromMs)
+      .map(({ text }) => ` (${text.replace(/^the load changed: /, '')})`);
+    return `at ${clockTime(fromMs)}${details.join('')}`;
+  });
+  if (changes.length === 0) return run.load;
+  const when =
+    changes.length <= 2
+      ? changes.join(' and ')
+      : `${changes.length} times, first ${changes[0]!} and last ${changes.at(-1)!}`;
+  return [run.load, `changed ${when}`].filter(Boolean).join(', ');
+}
+
+function loadChangeText(report: RunReport): string | null {
+  const [firstMs, ...later] = changeTimesMs(report);
   if (firstMs === undefined) return null;
   const times = later.length === 0 ? '' : ` ${formatCounted(later.length + 1, 'time')}, first`;
   return `the load was changed${times} at ${clockTime(firstMs)}`;

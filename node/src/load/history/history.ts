@@ -13,6 +13,7 @@ import { jsonInSlices, maxResultBytes } from './result-json.ts';
 import { type KeptRun, newestFirst, type RunList, summarize } from './kept-run.ts';
 import type { RunReport } from '../result/schema/report.ts';
 import { decompress, readResult, unreadableResult } from './read-result.ts';
+import { fromOlderSummary } from '../result/compat/older-summary.ts';
 import { keptRunShape } from '../result/schema/kept-run-shape.ts';
 import { isRunGoing, removeMarker } from './run-marker.ts';
 
@@ -35,7 +36,7 @@ const ownName =
 const abandonedMs = 3_600_000;
 
 /** `bytes` is the size of the result file. It lets a list notice that the file was truncated. */
-const summaryShape = z.object({ bytes: z.number(), run: keptRunShape });
+const summaryShape = z.object({ bytes: z.number(), run: keptRunShape.transform(fromOlderSummary) });
 
 type BuildReport = () => RunReport | Promise<RunReport>;
 

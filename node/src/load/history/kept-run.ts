@@ -4,7 +4,7 @@ import { clip } from '../../lib/text/clip.ts';
 import { doubtAbout, headlineOf } from '../judge/index.ts';
 import { shortName } from '../plan/limits.ts';
 import type { RunReport } from '../result/schema/report.ts';
-import { deviationText } from '../figures/run.ts';
+import { actualLoadText, deviationText } from '../figures/run.ts';
 import { stepsOf } from '../figures/steps.ts';
 import { attemptsOf } from '../figures/times.ts';
 import type { KeptRun } from '../result/schema/kept-run-shape.ts';
@@ -51,14 +51,16 @@ export function summarize(report: RunReport, key: string, fallbackAt: string): K
   const { run, totals } = report;
   const { outcome, tone, reason } = headlineOf(report);
   const { only, ...failures } = worstFailures(totals);
+  const title = shortName(run.planName ?? run.planFile ?? run.target ?? null) ?? 'Unnamed plan';
   const isAsPlanned = doubtAbout(report) === null && run.ended === 'completed' && deviationText(report) === null;
   return {
     key,
     id: run.id,
     ...(run.label !== undefined && { label: run.label }),
     at: run.startedAt ?? fallbackAt,
-    plan: (shortName(run.planName ?? run.target ?? null) ?? 'Unnamed plan') + (run.profile ? ` (${run.profile})` : ''),
-    load: run.load ?? null,
+    plan: run.profile ? `${title} (${run.profile})` : title,
+    load: actualLoadText(report) ?? null,
+    ...(report.loadChanges.length > 0 && { isLoadChanged: true }),
     target: run.target ?? null,
     series: isAsPlanned && report.responseChanges === undefined ? seriesOf(report) : null,
     headline: { outcome, tone, reason },

@@ -1,5 +1,5 @@
 import { failedLabel, shareText, worstFailures } from '../../load/figures/undiluted.ts';
-import { runTimeText } from '../../load/figures/run.ts';
+import { actualLoadText, runTimeText } from '../../load/figures/run.ts';
 import { shortName } from '../../load/plan/limits.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { capitalized, formatCount, formatMs, formatRate } from '../../lib/text/format-number.ts';
@@ -24,7 +24,7 @@ export function factsOf(report: RunReport): readonly Fact[] {
     Tenant: run.tenant,
     Started: run.startedAt?.replace('T', ' ').replace(/(\.\d+)?Z$/, ' UTC') ?? null,
     Duration: runTimeText(run),
-    Load: run.load ?? null,
+    Load: actualLoadText(report) ?? null,
     Arrivals: run.arrivals ?? null,
     Nodes: nodeCount === 0 ? null : formatCount(nodeCount),
     Connections: totals.connections === undefined ? null : connectionsText(totals.connections),

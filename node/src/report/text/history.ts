@@ -1,6 +1,6 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import { formatCounted, formatRate } from '../../lib/text/format-number.ts';
-import { colorsFor, toneColors } from './layout.ts';
+import { colorsFor, toneColors, wrap } from './layout.ts';
 import type { TextOptions } from './render-report.ts';
 import { paddingOf, shortenAll, widthOf } from './width.ts';
 import { type KeptRun, nameOf, type Trend, trendsOf } from '../../load/comparisons.ts';
@@ -48,11 +48,13 @@ export function renderRuns(all: readonly KeptRun[], limit: number, { color, widt
     row.map((cell, at) =>
       at < firstFigure ? cell + paddingOf(cell, widths[at]!) : paddingOf(cell, widths[at]!) + cell,
     );
-  const lines = rows.map((row, index) => {
-    const tint = colors[toneColors[shown[index]!.headline.tone] ?? 'dim'];
-    return aligned(row.with(planColumn, plans[index]!))
-      .map((cell, at) => (headings[at] === 'outcome' ? tint(cell) : cell))
-      .join('  ');
+  const lines = shown.flatMap(({ headline, load, isLoadChanged }, index) => {
+    const tint = colors[toneColors[headline.tone] ?? 'dim'];
+    const cells = aligned(rows[index]!.with(planColumn, plans[index]!));
+    return [
+      cells.map((cell, at) => (headings[at] === 'outcome' ? tint(cell) : cell)).join('  '),
+      ...(isLoadChanged ? wrap(`  ${load!}`, width, '  ') : []),
+    ];
   });
   const older = runs.length - shown.length;
   const trends = trendsOf(runs).filter((trend) => shown.includes(trend.at(-1)!));

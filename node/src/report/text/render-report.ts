@@ -9,7 +9,7 @@ import {
   verdictText,
 } from '../../load/judgement.ts';
 import { stepsOf } from '../../load/figures/steps.ts';
-import { runTimeText } from '../../load/figures/run.ts';
+import { actualLoadText, runTimeText } from '../../load/figures/run.ts';
 import { shortName } from '../../load/plan/limits.ts';
 import { findingsOf } from '../../load/result/findings.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
@@ -188,7 +188,8 @@ function summarySections(report: RunReport, detail: Detail): readonly Section[] 
     .filter((section) => section !== false);
 }
 
-function title({ run }: RunReport, colors: Colors, width: number): TextLines {
+function title(report: RunReport, colors: Colors, width: number): TextLines {
+  const [{ run }, load] = [report, actualLoadText(report)];
   const how = run.ended === null ? run.state : run.state === 'aborted' ? 'aborted' : run.ended;
   const parts = [
     shortName(run.planName ?? run.planFile ?? null) ?? 'unnamed plan',
@@ -200,11 +201,11 @@ function title({ run }: RunReport, colors: Colors, width: number): TextLines {
   const line = (some: readonly (string | undefined)[]): string =>
     some.filter((part) => part !== undefined).join('  ·  ');
   const target = run.target === undefined ? [] : wrap(`target ${run.target}`, width, '  ');
-  const whole = line([...parts, run.load]);
-  if (run.load === undefined || widthOf(whole) <= width) return [colors.bold(clip(whole, width)), ...target];
+  const whole = line([...parts, load]);
+  if (load === undefined || widthOf(whole) <= width) return [colors.bold(clip(whole, width)), ...target];
   // The load is the question that the run answers, so it is never cut off.
-  const shared = line([run.load, ...target]);
-  const below = target.length <= 1 && widthOf(shared) <= width ? [shared] : [...wrap(run.load, width, '  '), ...target];
+  const shared = line([load, ...target]);
+  const below = target.length <= 1 && widthOf(shared) <= width ? [shared] : [...wrap(load, width, '  '), ...target];
   return [colors.bold(clip(line(parts), width)), ...below];
 }
 

@@ -2,7 +2,7 @@ import type { RunService, StopRequest, Submitted } from '../../cluster/coordinat
 import { TuttiError } from '../../lib/errors.ts';
 import type { LoadedPlan } from '../../load/editing.ts';
 import type { CheckPlan } from '../../load/parsing.ts';
-import { fileAt, type PlanFiles, withoutNamesakes } from '../../load/plan/plan-files.ts';
+import { fileAt, type PlanFiles, withFileName, withoutNamesakes } from '../../load/plan/plan-files.ts';
 import { isStoppable, type LiveRun, type RunProgress } from '../../load/result/progress.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { planHash, type RunControls } from '../../load/running.ts';
@@ -129,7 +129,9 @@ export class LocalRuns implements RunService {
       ([path, file]) => typeof file !== 'string' && fileAt(unambiguous, path) === null,
     );
     const files = kept.length === 0 ? sent : { ...sent, ...Object.fromEntries(kept) };
-    const plan = await this.#options.checkPlan(text, fileName, files);
+    // An unnamed plan finds its earlier runs by its file, which the editor does not send.
+    const file = fileName ?? this.#last?.plan.plan.fileName ?? this.#first?.plan.fileName;
+    const plan = withFileName(await this.#options.checkPlan(text, fileName, files), file);
     const largeFiles = plan.largeFiles?.map(({ path, sha256 }) => {
       const known = this.#first?.plan.largeFiles?.find((file) => file.sha256 === sha256);
       if (known !== undefined) return known;

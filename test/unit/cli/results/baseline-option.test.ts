@@ -217,6 +217,13 @@ describe('one result', () => {
     await expect(run(100, { baseline: unwanted.file })).rejects.toThrow("the baseline's requests failed (50");
   });
 
+  it('is refused if somebody changed its load, because its times are not those of the plan', async () => {
+    const { file, report } = await run(100);
+    const loadChanges = [{ fromMs: 1_000, durationMs: 3_000, ratePerSecond: 200, workers: null }];
+    writeFileSync(file, JSON.stringify({ ...report, loadChanges }));
+    await expect(run(100, { baseline: file })).rejects.toThrow("the baseline's load was changed during its run");
+  });
+
   it('is refused if it is not valid', async () => {
     writeFileSync(join(folder, 'lost.json'), JSON.stringify(buildReport(degradedInput())));
     await expect(run(100, { baseline: join(folder, 'lost.json') })).rejects.toThrow('is not valid (degraded)');

@@ -1,11 +1,20 @@
-import { mkdtempSync, readdirSync, rmSync, statSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { lastTwoRuns } from '../../../../node/src/cli/results/last-runs.ts';
 import { ownHistory } from '../../../../node/src/cli/results/own-history.ts';
-import { findRun, nameOf, summarize, trendsOf } from '../../../../node/src/load/history/kept-run.ts';
+import { findRun, type KeptRun, nameOf, summarize, trendsOf } from '../../../../node/src/load/history/kept-run.ts';
 import { renderRuns } from '../../../../node/src/report/text/history.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { History } from '../../../../node/src/load/history/history.ts';
@@ -128,6 +137,28 @@ it('knows a plan without a name by its file and its steps, since a baseline chan
     unnamed('run-1'),
   );
   expect(trendsOf(runs).map((trend) => trend.map(({ id }) => id))).toEqual([['run-1', 'run-3']]);
+  expect(runs.map(({ plan }) => plan)).toEqual(['search.yaml', 'list.yaml', 'list.yaml', 'list.yaml']);
+});
+
+it('continues the trend of an unnamed plan that 0.9.0 has listed by its target, and names its changed load', async () => {
+  const target = 'https://shop.example';
+  for (const at of [1, 2, 3])
+    await keep(`run-${at}`, at, { planName: null, planFile: '$&.yaml', profile: 'smoke', target });
+  const rewrite = (id: string, old: Partial<KeptRun>): void => {
+    const { bytes, run } = JSON.parse(readFileSync(fileOf(id, '.summary'), 'utf8')) as { bytes: number; run: KeptRun };
+    writeFileSync(fileOf(id, '.summary'), JSON.stringify({ bytes, run: { ...run, ...old } }));
+  };
+  const series = `[["$&.yaml","shop/home"],"${target}","10 iterations/s","smoke"]`;
+  rewrite('run-1', { plan: `${target} (smoke)`, series });
+  const reason = '1 of 1 thresholds passed, but the load was changed 2 times, first at 0:04';
+  rewrite('run-2', { series: null, headline: { outcome: 'Passed', tone: 'good', reason } });
+  const { runs } = await new History(folder).list();
+  expect(trendsOf(runs).map((trend) => trend.map(({ id, plan }) => `${id} ${plan}`))).toEqual([
+    ['run-1 $&.yaml (smoke)', 'run-3 $&.yaml (smoke)'],
+  ]);
+  expect(renderRuns(runs, 3, { color: false, width: 100 })).toMatch(
+    /^run-2 .*\n {2}10 iterations\/s, changed 2 times, first at 0:04\nrun-1 /m,
+  );
 });
 
 it('is not the user’s own in any test', () => {

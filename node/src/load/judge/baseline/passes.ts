@@ -83,7 +83,6 @@ export const isInSeries = ({ baseline }: RunReport): boolean =>
 /** A result of 0.9.0 may have exit code 0 despite failures or wrong pages. */
 export const joinsBaseline = (report: RunReport): boolean =>
   exitCodeOf(report) === exitCodes.ok &&
-  report.loadChanges.length === 0 &&
   (report.responseChanges ?? []).every(({ isAccepted }) => isAccepted) &&
   whyUnfit(report) === null &&
   (report.baseline?.kind === 'accepted' || (!report.baseline?.lacksThreshold && whyNotTypical(report) === null));
@@ -92,6 +91,7 @@ export const joinsBaseline = (report: RunReport): boolean =>
 export function whyUnfit(report: RunReport): string | null {
   const doubt = exitCodeOf(report) === exitCodes.ok ? null : doubtAbout(report);
   if (doubt !== null) return `the baseline ${doubt}`;
+  if (report.loadChanges.length > 0) return "the baseline's load was changed during its run";
   const limits = (report.thresholds ?? []).filter(({ judgesFailures }) => judgesFailures);
   // A test of overload fails requests on purpose.
   if (limits.length > 0 && limits.every(({ passed }) => passed) && !isTotalFailure(report)) return null;

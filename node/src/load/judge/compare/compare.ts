@@ -19,6 +19,7 @@ import {
 import { type Estimate, estimate, type Measured } from './judge-change.ts';
 import { circumstancesOf, hadNoMoreLoad, obstaclesOf, runNames, sides } from './obstacles.ts';
 import { mergeBuckets } from '../../measure/histogram/log-histogram.ts';
+import { actualLoadText } from '../../figures/run.ts';
 import { isMeasured } from '../../plan/metrics.ts';
 import { doubtsSince } from '../responses/between-runs.ts';
 import { doubtText } from '../responses/names.ts';
@@ -32,6 +33,11 @@ const risk = 0.05;
 const maxStepsNamed = 5;
 
 type Row = Both<Measured> & Pick<ComparedStep, 'title' | 'isTotal'>;
+
+function withActualLoad(report: RunReport): RunReport['run'] {
+  const load = actualLoadText(report);
+  return { ...report.run, ...(load !== undefined && { load }) };
+}
 
 /** Compares two runs, and says which changes stand out from the noise (docs/reference/compare.md). */
 export function compareRuns(before: RunReport, after: RunReport): Comparison {
@@ -98,8 +104,8 @@ function comparisonOf(runs: Both<RunReport>, differences: readonly string[], onl
   return {
     schema: 'tutti.comparison/1',
     outcome: obstacles.length > 0 ? 'notComparable' : outcomeOf(steps, metrics, isInDoubt),
-    before: before.run,
-    after: after.run,
+    before: withActualLoad(before),
+    after: withActualLoad(after),
     obstacles,
     ...(doubts.length > 0 && { doubts }),
     notes: [

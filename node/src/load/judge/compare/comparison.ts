@@ -9,6 +9,7 @@ export interface Comparison {
    * test.
    */
   readonly outcome: 'worse' | 'better' | 'unclear' | 'notJudged' | 'notComparable';
+  /** The `load` of both runs also names its changes during the run. */
   readonly before: RunReport['run'];
   readonly after: RunReport['run'];
   /** Why the runs cannot be compared, as sentences without a full stop. */

@@ -1,7 +1,7 @@
 import type { IterationReport, LoadReport, RunReport } from '../../result/schema/report.ts';
 import { formatCounted, formatRate, formatRunTime } from '../../../lib/text/format-number.ts';
 import { flawsOf, hasCode, isLimitedByTarget } from '../blame.ts';
-import { runTimeText } from '../../figures/run.ts';
+import { actualLoadText, runTimeText } from '../../figures/run.ts';
 import { verdictText } from '../findings/verdict-text.ts';
 import type { Both } from './comparison.ts';
 import { differencesOfRules } from '../../result/compat/notes.ts';
@@ -80,10 +80,17 @@ export function doubtAbout(report: RunReport): string | null {
 /** Returns, for example, "50 iterations/s, then 80 iterations/s". Null if both runs had the same load. */
 function loadDifference({ before, after }: Both<RunReport>): string | null {
   const [one, other] = [before.run.load, after.run.load];
-  if (one !== undefined && other !== undefined && one !== other) return `${one}, then ${other}`;
+  const isChanged = before.loadChanges.length + after.loadChanges.length > 0;
+  // Changes can leave the average as it is, and a run that was only extended keeps its stages.
+  const differs = one !== other || (isChanged && plannedCourse(before) !== plannedCourse(after));
+  if (one !== undefined && other !== undefined && differs)
+    return `${actualLoadText(before)!}, then ${actualLoadText(after)!}`;
   if (before.loads && after.loads) return differenceByLoad(before.loads, after.loads);
   return meanDifference(meanLoad(before.books, before.run.durationMs), meanLoad(after.books, after.run.durationMs));
 }
+
+const plannedCourse = ({ stages = [] }: RunReport): string =>
+  JSON.stringify(stages.map(({ load, planned }) => [load, planned?.from, planned?.to]));
 
 /** Pairs the loads by their scenarios, because two of them can change while their sum stays the same. */
 function differenceByLoad(before: readonly LoadReport[], after: readonly LoadReport[]): string | null {

@@ -8,9 +8,11 @@ export const keptRunShape = object({
   label: optional(text),
   /** When the load started or, if it never did, when the run was submitted. */
   at: z.iso.datetime(),
-  /** The name of the plan, or else its target, followed by any profile in brackets. */
+  /** The name of the plan, or else of its file, or else its target, followed by any profile in brackets. */
   plan: text,
   ...each(text.nullable(), 'load', 'target'),
+  /** Present if somebody changed the load during the run. `load` then says how. */
+  isLoadChanged: optional(z.literal(true)),
   /**
    * Equal for runs of the same plan, profile, target and load. Null if the run did not send its whole load as planned, or
    * may have got the wrong pages.

@@ -8,7 +8,7 @@ import { renderComparisonMarkdown } from '../../../../../node/src/report/compare
 import { renderComparisonText } from '../../../../../node/src/report/compare/render-text.ts';
 import { headlineOfComparison } from '../../../../../node/src/report/compare/words.ts';
 import { criticalT } from '../../../../../node/src/load/judge/compare/statistics.ts';
-import type { RunReport } from '../../../../../node/src/load/result/schema/report.ts';
+import type { RunReport, StageReport } from '../../../../../node/src/load/result/schema/report.ts';
 import { mapSteps } from '../../../../../node/src/load/aggregate/report-input.ts';
 import { largestReport, reports } from '../../../report/reports.ts';
 import { simulate, type SimulatedRun } from './simulate.ts';
@@ -103,6 +103,22 @@ describe('a comparison', () => {
     expect(outcome).toBe('notComparable');
     expect(obstacles.join()).toContain(why);
     expect(steps.filter(({ p50 }) => p50.judgement !== null)).toEqual([]);
+  });
+
+  it('does not blame the target for a load that was lowered and raised, but judges a run that was only extended', () => {
+    const slower = run(2, { home: { factor: 3 } });
+    const changed = (report: RunReport, ...rates: readonly number[]): RunReport => ({
+      ...report,
+      loadChanges: [{ fromMs: 4_000, durationMs: 16_000, ratePerSecond: rates.at(-1) ?? 100, workers: null }],
+      timeline: report.timeline!.map((each, at) => ({ ...each, started: rates[at % rates.length] ?? each.started })),
+      stages: rates.map((rate) => ({ planned: { unit: 'perSecond', from: rate, to: rate } }) as StageReport),
+    });
+    expect(compareRuns(usual, changed(slower, 100, 20, 180))).toMatchObject({
+      outcome: 'notComparable',
+      obstacles: ['the load differs: 100 iterations/s, then 100 iterations/s, changed at 0:04'],
+    });
+    expect(compareRuns(changed(usual, 100, 20, 180), changed(slower, 100, 20, 180)).outcome).toBe('worse');
+    expect(compareRuns(usual, changed(slower))).toMatchObject({ outcome: 'worse', notes: [] });
   });
 
   it('shows the changes of older or very short runs, and says why it cannot judge them', () => {
