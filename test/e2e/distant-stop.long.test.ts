@@ -89,6 +89,10 @@ it('a stop without a majority logs the users out, and holds after all nodes were
     (await target.hits()).filter(({ path }) => path.startsWith(`/${name}/`)).length;
   await cluster.submit(JSON.stringify(plan), 'first');
   await cluster.until('all users to think', async () => (await count('read')) === 40);
+  await cluster.until(
+    'the timeline to count them',
+    async () => (await cluster.report()).timeline?.at(-1)?.users === 40,
+  );
   await cluster.processes.kill('b', 'SIGKILL');
   await cluster.until('the stop to be stored', async () => {
     const text = await (await fetch(`http://${cluster.member('a').api}/stop`, { method: 'POST' })).text();

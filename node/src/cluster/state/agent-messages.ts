@@ -105,6 +105,7 @@ const interval = z.object({
     Object.fromEntries(countNames.map((name) => [name, count])) as Record<keyof IterationCounts, typeof count>,
   ),
   inFlight: count,
+  users: count.exactOptional(),
   loads: loadCounts.exactOptional(),
   measurements: z.unknown(),
   brakedAtMs: z.number().nonnegative().exactOptional(),

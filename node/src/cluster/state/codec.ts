@@ -54,6 +54,7 @@ const interval = z.strictObject({
   final: z.boolean(),
   books,
   inFlight: whole,
+  users: whole.exactOptional(),
   loads: loadCounts.exactOptional(),
   start: z.strictObject({ clockErrorMs: z.number(), startedLateMs: z.number() }).nullable(),
 });

@@ -1,5 +1,5 @@
 import { sumBy } from '../../lib/sum.ts';
-import { type Interval, type IterationCounts, type LoadCounts, zeroCounts } from '../measure/measurements.ts';
+import { countsOf, type Interval, type IterationCounts, type LoadCounts, zeroCounts } from '../measure/measurements.ts';
 import { addCounts, loadsAfter, sumOfLoads } from '../measure/merge.ts';
 import { type UsageSoFar, withUsage } from '../measure/node-usage.ts';
 import {
@@ -114,6 +114,7 @@ export function extendSeries(
       started: sumBy(intervals, ({ books }) => books.fired),
       dropped: sumBy(intervals, ({ books }) => books.dropped),
       inFlight: sumBy(intervals, ({ number, inFlight }) => (number === second ? inFlight : 0)),
+      ...countsOf(['users'], () => sumBy(intervals, ({ number, users = 0 }) => (number === second ? users : 0))),
       ...outcomesIn(intervals.map(({ books }) => books)),
     };
     const loads = intervals[0]!.loads?.map((_, at) => sumOfLoads(intervals.flatMap((each) => each.loads?.[at] ?? [])));

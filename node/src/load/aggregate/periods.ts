@@ -66,12 +66,13 @@ export function periodOf(span: Span): Period {
 function runPeriodOf(span: Span): RunPeriod {
   const known = runPeriods.get(span);
   if (known !== undefined) return known;
-  const { started = 0, dropped = 0, inFlight = 0 } = span.iterations ?? {};
+  const { started = 0, dropped = 0, inFlight = 0, users } = span.iterations ?? {};
   const period = {
     ...periodOf(span),
     started,
     dropped,
     inFlight: perSecond(inFlight, span),
+    ...(users !== undefined && { users: perSecond(users, span) }),
     histogram: binsOf(mergeHistograms([span.responseUs, stuckIn(span)])),
   };
   runPeriods.set(span, period);

@@ -131,6 +131,8 @@ export interface Interval {
   readonly books: IterationCounts;
   /** The iterations in flight at the end of the interval. */
   readonly inFlight: number;
+  /** The virtual users that were active at its end. Omitted if there were none, or if `loads` has them. */
+  readonly users?: number;
   /** Divides `books` and `inFlight` among the loads. Present if the plan `countsByLoad`. */
   readonly loads?: readonly LoadCounts[];
   readonly measurements: Measurements;

@@ -214,9 +214,10 @@ export const loadsAfter = (
 export const loadsOf = ({
   books,
   inFlight,
+  users = 0,
   loads,
-}: Pick<EncodedInterval, 'books' | 'inFlight' | 'loads'>): readonly LoadCounts[] =>
-  loads ?? [{ books, inFlight, users: 0, overruns: 0 }];
+}: Pick<EncodedInterval, 'books' | 'inFlight' | 'users' | 'loads'>): readonly LoadCounts[] =>
+  loads ?? [{ books, inFlight, users, overruns: 0 }];
 
 /** Counts the planned iterations whose fate is known. */
 export const accountedIn = ({ fired, dropped, notFired, lost }: Readonly<IterationCounts>): number =>

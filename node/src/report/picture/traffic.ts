@@ -90,7 +90,8 @@ const requestsPerIteration = (scenarios: readonly ScenarioReport[], iterations: 
 
 /** Returns the virtual users of all loads over time, or nothing if the run has only rates. */
 export function usersOf({ run, books, loads, timeline = [] }: RunReport): readonly (Span & { users: number })[] {
-  const ofRun = books.planned === null ? [timeline.map((period) => ({ ...period, users: period.inFlight }))] : [];
+  // Results up to 0.9.0 have only the iterations in flight, which miss the users that pause after a failure.
+  const ofRun = books.planned === null ? [timeline.map((period) => ({ users: period.inFlight, ...period }))] : [];
   // The timelines of all loads have the same periods.
   const all: readonly (readonly LoadPeriod[])[] =
     loads?.flatMap((load) => (load.users === null ? [] : [load.timeline])) ?? ofRun;

@@ -99,12 +99,13 @@ function commandOf(run: Run, parts: readonly Part[]): CountIntervals {
     runId: run.id,
     intervals: parts
       .flatMap(({ intervals }) => intervals)
-      .map(({ agent, start, interval: { number, final, books, inFlight, loads, usage, brakedAtMs } }) => ({
+      .map(({ agent, start, interval: { number, final, books, inFlight, users, loads, usage, brakedAtMs } }) => ({
         agent,
         number,
         final,
         books,
         inFlight,
+        ...(users !== undefined && { users }),
         ...(loads && { loads }),
         start,
         ...(usage && { usage }),

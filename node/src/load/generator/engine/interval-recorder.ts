@@ -99,14 +99,14 @@ export class IntervalRecorder {
     this.#beforeClose(this.endMs);
     const { measurements } = this;
     const loads = this.loads.map((load) => load.take());
-    const { books, inFlight } = sumOfLoads(loads);
+    const { books, inFlight, users } = sumOfLoads(loads);
     const usage = this.#meter?.take({ final, books, inFlight, measurements });
     this.#emit({
       number: this.#number,
       final,
       books,
       inFlight,
-      ...(this.#countsByLoad && { loads }),
+      ...(this.#countsByLoad ? { loads } : users > 0 && { users }),
       measurements,
       ...(usage && { usage }),
     });

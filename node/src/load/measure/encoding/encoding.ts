@@ -226,13 +226,14 @@ function decodeFailed(encoded: unknown, at: string): StepMeasurements['failedAss
 }
 
 export function intervalToJson(interval: Interval): EncodedInterval {
-  const { number, final, books, inFlight, loads, usage } = interval;
+  const { number, final, books, inFlight, users, loads, usage } = interval;
   const measurements = encodeMeasurements(interval.measurements);
   return {
     number,
     final,
     books: { ...books },
     inFlight,
+    ...(users !== undefined && { users }),
     ...(loads && { loads }),
     measurements,
     ...(usage && { usage }),
@@ -248,6 +249,7 @@ export function intervalFromJson(encoded: unknown): Interval {
     final: interval.final,
     books: decodeCounts(interval.books),
     inFlight: count(interval.inFlight, 'interval'),
+    ...(interval.users !== undefined && { users: count(interval.users, 'interval') }),
     ...(interval.loads !== undefined && { loads: list(interval.loads, 'loads').map(decodeLoad) }),
     measurements: decodeMeasurements(interval.measurements),
     ...(interval.usage !== undefined && { usage: decodeUsage(interval.usage) }),

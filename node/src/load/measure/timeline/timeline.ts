@@ -50,6 +50,8 @@ interface SpanIterations {
   readonly started: number;
   readonly dropped: number;
   readonly inFlight: number;
+  /** Omitted if it is 0, if the spans of the loads have it, and up to 0.9.0. */
+  readonly users?: number;
   /** The iterations that ended, by their outcome. Each is omitted if it is 0, and in the spans of 0.8.0 and earlier. */
   readonly answered?: number;
   readonly failed?: number;
@@ -235,6 +237,7 @@ export function mergeSpans(spans: readonly Span[]): Span {
         started: sum(({ iterations }) => iterations?.started),
         dropped: sum(({ iterations }) => iterations?.dropped),
         inFlight: sum(({ iterations }) => iterations?.inFlight),
+        ...countsOf(['users'], () => sum(({ iterations }) => iterations?.users)),
         ...outcomesIn(spans.map(({ iterations }) => iterations)),
       },
     }),

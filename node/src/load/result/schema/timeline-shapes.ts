@@ -22,6 +22,8 @@ export const runPeriod = period.extend({
   dropped: amount,
   /** The iterations in flight at the end of a second, averaged over the period. This includes think time. */
   inFlight: amount,
+  /** The active users, counted likewise. Omitted if there are none, if `loads` has them, and up to 0.9.0. */
+  users: optional(amount),
   histogram: bins,
 });
 /** A period of the whole run, with its iterations. */

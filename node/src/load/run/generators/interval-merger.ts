@@ -131,14 +131,14 @@ export class IntervalMerger {
     const settledMs = this.#accounting.settledMs(final ? Infinity : (number + 1) * 1_000);
     const loads = schedulesOf(this.#plan).map((schedule) => this.#countsOf(schedule, parts, settledMs));
     this.#totals = loadsAfter(this.#totals, loads);
-    const { books, inFlight } = sumOfLoads(loads);
+    const { books, inFlight, users } = sumOfLoads(loads);
     const usage = usageOfSecond(parts);
     return {
       number,
       final,
       books,
       inFlight,
-      ...(countsByLoad(this.#plan) && { loads }),
+      ...(countsByLoad(this.#plan) ? { loads } : users > 0 && { users }),
       measurements: this.#takeSum(number, parts),
       ...(usage && { usage }),
     };
