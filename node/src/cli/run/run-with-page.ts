@@ -31,6 +31,7 @@ export async function runWithPage(
   const checker = new PlanChecker({ clock: systemClock });
   const runs = new LocalRuns({
     checkPlan: withSecretCheck((...given) => checker.check(...given), readSecrets),
+    filesNamedIn: checker.filesNamedIn,
     withBaseline: baseline === undefined ? undefined : (next) => compared(next, baseline),
     async execute(...given) {
       await execute(...given);

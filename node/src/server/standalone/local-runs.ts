@@ -1,7 +1,7 @@
 import type { RunService, StopRequest, Submitted } from '../../cluster/coordinator/run-service.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { LoadedPlan } from '../../load/editing.ts';
-import type { CheckPlan } from '../../load/parsing.ts';
+import { type CheckPlan, collectPlanFiles, type PlanChecker } from '../../load/parsing.ts';
 import { fileAt, type PlanFiles, withFileName, withoutNamesakes } from '../../load/plan/plan-files.ts';
 import { isStoppable, type LiveRun, type RunProgress } from '../../load/result/progress.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
@@ -11,6 +11,7 @@ export type LocalPlan = Omit<LoadedPlan, 'displayName'>;
 
 export interface LocalRunsOptions {
   readonly checkPlan: CheckPlan;
+  readonly filesNamedIn: PlanChecker['filesNamedIn'];
   /** Gives each submitted plan its baseline, and rejects if it cannot be compared. Absent without `--baseline`. */
   readonly withBaseline?: ((plan: LocalPlan) => Promise<LocalPlan>) | undefined;
   /** Runs the plan to its end. Must call `onCreated` synchronously. Aborting `signal` stops the run. */
@@ -30,7 +31,7 @@ export class LocalRuns implements RunService {
   readonly #options: LocalRunsOptions;
   /** By submission id. */
   readonly #submissions = new Map<string, { readonly planHash: string; readonly runId: string }>();
-  /** The plan of the command line. Later plans may use its large files, which a page cannot send. */
+  /** The plan of the command line. Later plans may use its files, which the page does not have. */
   #first: LocalPlan | null = null;
   #last: LocalRun | null = null;
   /** Settles when the run in progress has ended and its reports are written. Null if there is none. */
@@ -123,12 +124,7 @@ export class LocalRuns implements RunService {
   }
 
   async #check(text: string, fileName: string | undefined, sent: PlanFiles | undefined): Promise<LocalPlan> {
-    const first = this.#first?.files ?? {};
-    const unambiguous = withoutNamesakes(sent ?? {}, Object.keys(first));
-    const kept = Object.entries(first).filter(
-      ([path, file]) => typeof file !== 'string' && fileAt(unambiguous, path) === null,
-    );
-    const files = kept.length === 0 ? sent : { ...sent, ...Object.fromEntries(kept) };
+    const files = this.#first?.files ? await this.#completed(text, sent ?? {}, this.#first.files) : sent;
     // An unnamed plan finds its earlier runs by its file, which the editor does not send.
     const file = fileName ?? this.#last?.plan.plan.fileName ?? this.#first?.plan.fileName;
     const plan = withFileName(await this.#options.checkPlan(text, fileName, files), file);
@@ -141,6 +137,28 @@ export class LocalRuns implements RunService {
       );
     });
     return { plan: largeFiles === undefined ? plan : { ...plan, largeFiles }, text, ...(files && { files }) };
+  }
+
+  /** Adds those files of the first plan that this plan names and that were not sent. */
+  #completed(text: string, sent: PlanFiles, first: PlanFiles): Promise<PlanFiles> {
+    const unambiguous = withoutNamesakes(sent, Object.keys(first));
+    const kept = Object.fromEntries(Object.entries(first).filter(([path]) => fileAt(unambiguous, path) === null));
+    return collectPlanFiles(
+      async (known) =>
+        (await this.#options.filesNamedIn(text, known)).filter(({ path }) => fileAt(kept, path) !== null),
+      {
+        read(path) {
+          const file = fileAt({ ...sent, ...kept }, path);
+          return Promise.resolve(typeof file === 'string' ? Buffer.from(file, 'base64') : file && 'tooLarge');
+        },
+        summarize({ path }) {
+          const file = fileAt(kept, path);
+          return Promise.resolve(typeof file === 'string' ? null : file);
+        },
+        mayLeaveFolder: true,
+      },
+      sent,
+    );
   }
 
   #runId(): string {
