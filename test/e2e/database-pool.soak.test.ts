@@ -56,7 +56,7 @@ it(
 
     const { api } = cluster.members.find(({ id }) => id !== leader)!;
     const expectExplanation = async (): Promise<void> => {
-      const verdict = await page.locator('.verdict').textContent();
+      const verdict = (await page.locator('.verdict').textContent())!.replaceAll('\u00a0', ' ');
       expect(verdict).toMatch(/p95 response time in scenario "readers" from 0:03 on was .*, but must be below 200 ms/);
       expect(verdict).toMatch(/while load "export" ran, step "read an article" slowed .* "pool" explains \d+ %/);
       await page.getByText('limit: p95 < 200 ms from 0:03').first().waitFor();

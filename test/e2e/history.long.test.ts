@@ -119,7 +119,11 @@ describe('the history of a cluster', { timeout }, () => {
     expect(await accessibilityProblems(page)).toEqual([]);
     await page.getByRole('button', { name: 'Compare' }).click();
     const headline = await page.getByRole('region', { name: 'Outcome' }).getByRole('heading').textContent();
-    expect(headline).toMatch(/^Worse: the p99 of step <b>home<\/b> rose by (\d+ %|a factor of \d+)/);
+    expect(headline).toMatch(/^Worse: the p99 of step <b>home<\/b> rose by (\d+\s%|a factor of \d+)/);
+    await page.locator('h1:focus').waitFor();
+    await waitFor('the outcome in the title', browserTimeoutMs, async () =>
+      (await page.title()).startsWith('Worse · '),
+    );
     await page.getByRole('region', { name: 'Both runs over time' }).getByText('p95 before').waitFor();
     await page.getByRole('region', { name: 'Distribution of <b>home</b>' }).waitFor();
 
@@ -132,6 +136,18 @@ describe('the history of a cluster', { timeout }, () => {
     await page.goBack();
     await page.getByRole('button', { name: 'Swap the runs' }).click();
     await page.getByRole('heading', { name: /^Better: / }).waitFor();
+
+    // Back leads to the list as it was left, and the list outlasts a restart of its node.
+    await page.goBack();
+    await page.goBack();
+    await page.getByRole('button', { name: 'Compare' }).waitFor();
+    expect(await page.getByLabel('Plan', { exact: true }).inputValue()).toBe('simulated');
+    // The page must wait for its node, and not move to the other one.
+    await page.route(/icon\.svg\?/, (route) => route.abort());
+    await nodes.stop('a');
+    await page.getByText('The node did not respond.').waitFor();
+    await nodes.start('a', flags);
+    for (const { run } of [after, before]) expect(await page.getByLabel(`Compare ${run.id}`).isChecked()).toBe(true);
     expect(errors).toEqual([]);
   });
 

@@ -36,9 +36,10 @@ scenarios: [{ name: one, steps: [{ request: { method: GET, path: / } }] }]
 `;
 
 /** Starts `tutti run --open`, and returns the address that it prints. */
-async function runWithPage(context: TestContext, plan: string): Promise<string> {
+async function runWithPage(context: TestContext, plan: string, files: Record<string, string> = {}): Promise<string> {
   const directory = mkdtempSync(join(tmpdir(), 'tutti-page-'));
-  writeFileSync(join(directory, 'plan.yaml'), plan);
+  for (const [name, text] of Object.entries({ 'plan.yaml': plan, ...files }))
+    writeFileSync(join(directory, name), text);
   const flags = ['--open', '--metrics-addr', 'none'];
   const child = spawn('node/bin/tutti', ['run', join(directory, 'plan.yaml'), ...flags], {
     stdio: ['ignore', 'ignore', 'pipe'],
@@ -81,6 +82,21 @@ const bandsAt = (page: Page, share: number): Promise<number> =>
     Array.from({ length: area.offsetHeight }, (_, row) => isBlue(row) && !isBlue(row - 1)).filter(Boolean).length;
   }`);
 
+/** Makes the page so narrow that each text wraps wherever it may, and returns the numbers that lose their unit. */
+const numbersApartFromUnits = (page: Page): Promise<readonly string[]> =>
+  page.evaluate(String.raw`{
+    Object.assign(document.querySelector('main').style, { width: 0, overflowWrap: 'normal' });
+    for (const each of document.querySelectorAll('main *')) each.style.overflowWrap = 'normal';
+    const [walker, range, apart] = [document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), new Range(), []];
+    while (walker.nextNode())
+      for (const { 0: text, index } of walker.currentNode.data.matchAll(/\d\s(%|m?s\b|.B\b)/g)) {
+        range.setStart(walker.currentNode, index);
+        range.setEnd(walker.currentNode, index + text.length);
+        if (new Set([...range.getClientRects()].map(({ top }) => top)).size > 1) apart.push(text);
+      }
+    apart;
+  }`);
+
 /** Reads the data of the page, with the token in its printed address. */
 async function liveViewAt(address: string): Promise<LiveView> {
   const headers = { authorization: `Bearer ${address.split('#token=')[1]!}` };
@@ -106,7 +122,8 @@ it(
     await page.locator('#findings').getByText('choose it with "Open files"').waitFor();
     await dropFiles(page, { 'large.csv': 'x'.repeat(4_200_000) });
     await page.getByText('The files total 4.20 MB').waitFor();
-    await press(button(page, 'Last result'));
+    await press(page.getByRole('link', { name: 'Current run' }));
+    await region(page, 'Outcome').waitFor();
 
     await page.route('**/live', (route) => route.abort());
     await alert(page, 'Lost the connection to tutti run').waitFor();
@@ -179,7 +196,7 @@ it('the page folds and sorts the steps, and opens a step to its chart', { timeou
   await page.route('**/result?*', (route) => route.fulfill({ json: whole }));
   const chart = region(page, 'Response times of the step');
   await chart.getByRole('img').press('Home');
-  await chart.getByText(/^p50 9\d\d ms/).waitFor();
+  await chart.getByText(/^p50 9\d\d\sms/).waitFor();
   expect(faults).toEqual([]);
 });
 
@@ -204,6 +221,7 @@ it('the page names the problems and the profile of a run, also in the history', 
   await page.route('**/runs/kept', (route) => route.fulfill({ json: ailing }));
   await page.reload();
   await expectPicture(page);
+  expect(await numbersApartFromUnits(page)).toEqual([]);
   expect(faults).toEqual([]);
 });
 
@@ -266,10 +284,10 @@ scenarios:
 it('the page warns of a plan, a hanging step, a past duration and old figures', { timeout }, async (context) => {
   const { page, faults } = await openTab(context);
   const { url } = await startTarget(context);
-  const [address, printedToken] = (await runWithPage(context, shortPlan(url))).split('#token=');
-  await page.goto(address!);
-  await page.getByText('in the address that tutti run printed').waitFor();
-  await page.getByRole('dialog').getByRole('textbox').fill(printedToken!);
+  const address = await runWithPage(context, shortPlan(url));
+  await page.goto(new URL(address).origin);
+  await page.getByText('the address that tutti run printed').waitFor();
+  await page.getByRole('dialog').getByRole('textbox').fill(address);
   await page.keyboard.press('Enter');
   await press(button(page, 'New run'));
   const editor = page.getByRole('textbox', { name: 'Plan' });
@@ -291,7 +309,7 @@ it('the page warns of a plan, a hanging step, a past duration and old figures', 
   await page.getByLabel('Total duration').fill('40m');
   await confirm(page, 'Apply');
   await page.getByText(/^\d+:\d\d of 40:00/).waitFor();
-  expect(await page.locator('.heading p').textContent()).toMatch(/^5 iterations\/s/);
+  expect(await page.locator('.heading p').textContent()).toMatch(/^5\siterations\/s/);
 
   await page.route('**/live', (route) => route.abort());
   await region(page, 'Figures').getByText('Out of date').waitFor();
@@ -304,3 +322,84 @@ it('the page warns of a plan, a hanging step, a past duration and old figures', 
   expect(await editor.inputValue()).toBe('# the next plan');
   expect(faults).toEqual([]);
 });
+
+const pausingPlan = (url: string): string => `config: { baseUrl: '${url}', duration: 30m, workers: 2 }
+load: { model: concurrent }
+scenarios:
+  - name: one
+    dataFile: { path: users.csv, format: csv }
+    steps:
+      - { name: first, request: { path: '/users/\${name}' } }
+      - { name: second, request: { path: /missing }, assertions: [{ type: statusCode, expected: 200 }] }
+      - { name: third, request: { path: / }, thinkTime: 5s }
+`;
+
+it(
+  'the page counts users that pause, runs a plan with its files again, and forgets it after a restart',
+  { timeout },
+  async (context) => {
+    const { page, faults } = await openTab(context);
+    const target = await startTarget(context);
+    const address = await runWithPage(context, pausingPlan(target.url), { 'users.csv': 'name\nann\n' });
+    const focusedTitle = page.locator('h1:focus');
+    const stop = async (): Promise<void> => {
+      await press(button(page, 'Stop'));
+      await confirm(page, 'Stop the run');
+      await button(page, 'New run').waitFor();
+    };
+    await page.goto(address);
+    await page.getByRole('table', { name: 'Errors by cause' }).waitFor();
+    await press(button(page, 'Change load'));
+    await page.getByLabel('Users', { exact: true }).fill('4');
+    await confirm(page, 'Apply');
+    const picture = region(page, 'The run over time');
+    await picture.getByRole('img', { name: 'Virtual users' }).waitFor();
+    for (const [key, users] of [
+      ['Home', 2],
+      ['End', 4],
+    ] as const)
+      await waitFor(`the chart to show ${users} users`, browserTimeoutMs, async () => {
+        await picture.press(key);
+        return (await picture.getByText(`active ${users}`, { exact: true }).count()) > 0;
+      });
+    await stop();
+    await focusedTitle.waitFor();
+    await waitFor('the outcome in the title', browserTimeoutMs, async () =>
+      /^(Stopped|Failed) · plan.yaml · tutti$/.test(await page.title()),
+    );
+
+    target.paths.clear();
+    await press(button(page, 'New run'));
+    await press(button(page, 'Start'));
+    await waitFor('a row of the data file', browserTimeoutMs, () => target.paths.has('/users/ann'));
+    await focusedTitle.waitFor();
+    await stop();
+
+    // The usual port may be taken, so the tab is led to the second command instead of restarting the first.
+    const nextPlan = shortPlan(target.url);
+    const next = new URL(await runWithPage(context, nextPlan));
+    await press(button(page, 'New run'));
+    const editor = page.getByRole('textbox', { name: 'Plan' });
+    expect(await editor.inputValue()).toBe(pausingPlan(target.url));
+    let hasNoticed = false;
+    const asked: string[] = [];
+    await page.route('**/{live,validate,config,plan/text*}', async (route) => {
+      const { pathname, search } = new URL(route.request().url());
+      asked.push(pathname);
+      if (pathname === '/live' && !hasNoticed) return route.abort();
+      // The old plan must be refused for being old, not for its missing file.
+      if (pathname === '/validate') return route.fulfill({ json: {} });
+      const headers = { authorization: `Bearer ${next.hash.split('=')[1]!}` };
+      return route.fulfill({ response: await route.fetch({ url: next.origin + pathname + search, headers }) });
+    });
+    await alert(page, 'Lost the connection').waitFor();
+    await press(button(page, 'Start'));
+    await page.locator('#findings .problem').waitFor();
+    expect(asked).not.toContain('/config');
+    hasNoticed = true;
+    await press(button(page, 'New run'));
+    expect(await editor.inputValue()).toBe(nextPlan);
+    await page.unrouteAll({ behavior: 'ignoreErrors' });
+    expect(faults).toEqual([]);
+  },
+);

@@ -1,7 +1,6 @@
 import { type ComponentChild, Fragment, h } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { isStoppable, type LiveView } from '../load/result/progress.ts';
-import { titleOf } from '../report/title.ts';
+import type { LiveView } from '../load/result/progress.ts';
 import { Banner, Notices } from './alerts.ts';
 import { follow } from './connection/follow.ts';
 import { type Draft, emptyDraft, type Handover } from './connection/handover.ts';
@@ -15,7 +14,7 @@ import { Link, type Place, usePlace } from './history/place.ts';
 import { RunView } from './run/run-view.ts';
 import { Nodes } from './run/sections.ts';
 import { alertOf, type Connection, isOutOfDate } from './status.ts';
-import { onDemand } from './parts.ts';
+import { NameTab, onDemand } from './parts.ts';
 
 /** The whole page. */
 export function App({ arrival }: { readonly arrival: Handover }): ComponentChild {
@@ -23,12 +22,22 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
   const [draft, setDraft] = useState(arrival.draft ?? emptyDraft);
   const [question, setQuestion] = useState<TokenQuestion | null>(null);
   const [notes, setNotes] = useState<{ runId: string; texts: readonly string[] } | null>(null);
+  const [tabName, nameTab] = useState('');
   const latestDraft = useRef(draft);
+  const edit = (change: Partial<Draft>): void => {
+    const before = latestDraft.current;
+    const isSameText = change.planText === undefined || change.planText === before.planText;
+    setDraft((latestDraft.current = { ...before, copyOf: isSameText ? before.copyOf : undefined, ...change }));
+  };
   /** Set while the node refuses to serve `/live` without the API token. */
   const [lock, setLock] = useState<{ wasRefused: boolean; isAsking: boolean } | null>(null);
   const [follower] = useState(() =>
     follow(
       (changed) => {
+        // The copy of an earlier run's plan would send load to that run's target.
+        const { copyOf } = latestDraft.current;
+        if (copyOf !== undefined && changed.view !== null && copyOf !== changed.view.run?.progress.runId)
+          edit(emptyDraft);
         setConnection(changed);
         setLock(null);
       },
@@ -44,9 +53,8 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
   const { view } = connection;
   const isStale = isCurrent && isOutOfDate(connection);
   const alert = alertOf(connection);
-  const title = [alert?.title, isCurrent ? view?.run && titleOf(view.run.report) : 'History', 'tutti']
-    .filter(Boolean)
-    .join(' · ');
+  const title = [alert?.title, tabName, 'tutti'].filter(Boolean).join(' · ');
+  const isEditing = draft.form === 'plan' && Boolean(view?.run);
 
   useEffect(() => saveDraft(draft), [draft]);
   useEffect(() => void (document.title = title), [title]);
@@ -71,7 +79,7 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
   );
   const controls: Controls = {
     draft,
-    edit: (change: Partial<Draft>) => setDraft((latestDraft.current = { ...latestDraft.current, ...change })),
+    edit,
     call: (request, { mayAsk } = { mayAsk: true }) => call(request, mayAsk ? askForToken : () => Promise.resolve(null)),
     download: (path) => download(path, askForToken),
     note: (runId, texts) => setNotes({ runId, texts }),
@@ -88,7 +96,11 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
       h(
         'nav',
         null,
-        h(Link, { to: { view: 'current' }, isCurrent }, 'Current run'),
+        h(
+          Link,
+          { to: { view: 'current' }, isCurrent: isCurrent && !isEditing, onGo: () => edit({ form: null }) },
+          'Current run',
+        ),
         h(Link, { to: { view: 'history' }, isCurrent: !isCurrent }, 'History'),
       ),
       h('span', { class: `status ${toneOf(connection)}` }, lock === null ? statusOf(connection) : 'Needs the token'),
@@ -106,7 +118,7 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
           notes: notes?.runId === view.run?.progress.runId ? (notes?.texts ?? []) : [],
           onDismissNotes: () => setNotes(null),
         }),
-      view && h(Content, { view, controls, isStale, place }),
+      view && h(NameTab.Provider, { value: nameTab }, h(Content, { view, controls, isStale, place })),
     ),
     shownQuestion && h(TokenDialog, shownQuestion),
   );
@@ -124,12 +136,7 @@ function Content({ view, controls, isStale, place }: ContentProps): ComponentChi
   const { run } = view;
   if (run !== null && controls.draft.form !== 'plan')
     return h(RunView, { key: run.progress.runId, view, run, controls, isStale });
-  return h(
-    Fragment,
-    null,
-    h(PlanForm, { controls, hasRun: run !== null, isBusy: run !== null && isStoppable(run.progress) }),
-    run === null && h(Nodes, { view }),
-  );
+  return h(Fragment, null, h(PlanForm, { view, controls }), run === null && h(Nodes, { view }));
 }
 
 const History = onDemand<HistoryPageProps>(

@@ -1,11 +1,27 @@
-import { type ComponentChild, type ComponentChildren, type FunctionComponent, h } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { type ComponentChild, type ComponentChildren, createContext, type FunctionComponent, h } from 'preact';
+import { useContext, useEffect, useLayoutEffect, useState } from 'preact/hooks';
 
 /** Small pieces of markup that several views share. */
 
-/** Draws the title of a view with `details` after it, and `actions` on the other side of the page. */
-export const heading = (title: string, details: ComponentChildren, actions: ComponentChildren): ComponentChild =>
-  h('div', { class: 'heading' }, h('div', null, h('h1', null, title), details), actions);
+/** Takes the words with which the view names the browser's tab. */
+export const NameTab = createContext<(words: string) => void>(() => undefined);
+
+function Title({ title, outcome }: { readonly title: string; readonly outcome: string | undefined }): ComponentChild {
+  const nameTab = useContext(NameTab);
+  useLayoutEffect(() => {
+    nameTab(outcome === undefined ? title : `${outcome} · ${title}`);
+    return () => nameTab('');
+  }, [title, outcome]);
+  return h('h1', { tabindex: -1 }, title);
+}
+
+/** Draws the title of a view with `details` after it, and `actions` on the other side. The tab also shows `outcome`. */
+export const heading = (
+  title: string,
+  details: ComponentChildren,
+  actions: ComponentChildren,
+  outcome?: string,
+): ComponentChild => h('div', { class: 'heading' }, h('div', null, h(Title, { title, outcome }), details), actions);
 
 export const card = (title: string, ...children: ComponentChildren[]): ComponentChild =>
   h('section', { class: 'card', 'aria-label': title }, h('div', { class: 'title' }, h('h2', null, title)), ...children);

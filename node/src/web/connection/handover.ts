@@ -6,6 +6,8 @@ export interface Draft {
   readonly form: 'plan' | 'load' | null;
   /** Null until the user changes the example. */
   readonly planText: string | null;
+  /** With `tutti run --open`, the run whose plan `planText` is, until the user changes the text. */
+  readonly copyOf?: string | undefined;
   readonly files: readonly DataFile[];
   /** The Idempotency-Key of the plan, so that the plan starts only once even if the user resends it to another node. */
   readonly key: string;
@@ -87,9 +89,10 @@ export function readHandover({ fragment, windowName }: EncodedHandover): Handove
 /** Parses a draft. Returns null if the JSON is not a valid draft. */
 export function readDraft(json: string | null): Draft | null {
   try {
-    const { form, planText, files, key, amount, duration, scenario } = JSON.parse(json ?? '') as Draft;
+    const { form, planText, copyOf, files, key, amount, duration, scenario } = JSON.parse(json ?? '') as Draft;
     const texts: unknown[] = [
       planText ?? '',
+      copyOf ?? '',
       scenario ?? '',
       key,
       amount,
@@ -98,7 +101,16 @@ export function readDraft(json: string | null): Draft | null {
     ];
     const isValid = [null, 'plan', 'load'].includes(form) && texts.every((text) => typeof text === 'string');
     return isValid
-      ? { form, planText: planText ?? null, files, key, amount, duration, ...(scenario && { scenario }) }
+      ? {
+          form,
+          planText: planText ?? null,
+          files,
+          key,
+          amount,
+          duration,
+          ...(copyOf && { copyOf }),
+          ...(scenario && { scenario }),
+        }
       : null;
   } catch {
     return null;

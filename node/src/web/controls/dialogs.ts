@@ -5,7 +5,7 @@ import type { LiveRun } from '../../load/result/progress.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
 import { type ApiRequest, jsonChange } from '../connection/requests.ts';
 import type { Controls } from './controls.ts';
-import { loadChangeOf } from './input.ts';
+import { loadChangeOf, tokenIn } from './input.ts';
 
 interface DialogProps {
   readonly title: string;
@@ -83,9 +83,9 @@ export interface TokenQuestion {
 
 export function TokenDialog({ wasRefused, answer }: TokenQuestion): ComponentChild {
   const [token, setToken] = useState('');
-  const source = 'API_AUTH_TOKEN of the nodes, or the part after #token= in the address that tutti run printed.';
+  const source = 'API_AUTH_TOKEN of the nodes, or the address that tutti run printed.';
   const onSubmit = (): Promise<null> => {
-    answer(token.trim());
+    answer(tokenIn(token));
     return Promise.resolve(null);
   };
   return h(

@@ -3,7 +3,10 @@ import { parseDurationMs } from '../../lib/text/units.ts';
 import type { PlanProblem } from '../../load/plan/plan.ts';
 import type { LiveRun } from '../../load/result/progress.ts';
 
-/** Parses the fields of the load form, and formats the problems of a plan. */
+/** Parses the fields of the dialogs, and formats the problems of a plan. */
+
+/** Returns the token that was entered, by itself or in the address or the whole line that `tutti run` printed. */
+export const tokenIn = (entered: string): string => /#token=(\w+)(?:\s|$)/.exec(entered)?.[1] ?? entered.trim();
 
 export interface Problem {
   readonly place: { readonly line: number; readonly column: number };

@@ -2,6 +2,7 @@ import { type ComponentChild, h, type TargetedEvent } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { formatBytes, formatCounted } from '../../lib/text/format-number.ts';
+import { isStoppable, type LiveView } from '../../load/result/progress.ts';
 import type { Draft } from '../connection/handover.ts';
 import type { Outcome } from '../connection/requests.ts';
 import type { Controls } from './controls.ts';
@@ -30,15 +31,15 @@ scenarios:
 const typingPauseMs = 600;
 
 interface PlanFormProps {
+  readonly view: LiveView;
   readonly controls: Controls;
-  /** Whether there is a run to go back to. */
-  readonly hasRun: boolean;
-  readonly isBusy: boolean;
 }
 
 /** Edits, checks and starts a plan. */
-export function PlanForm({ controls, hasRun, isBusy }: PlanFormProps): ComponentChild {
-  const plan = usePlan(controls);
+export function PlanForm({ view, controls }: PlanFormProps): ComponentChild {
+  const hasRun = view.run !== null;
+  const isBusy = hasRun && isStoppable(view.run.progress);
+  const plan = usePlan(controls, view.isStandalone);
   const area = useRef<HTMLTextAreaElement>(null);
   const picker = useRef<HTMLInputElement>(null);
   const { outcome } = plan;
@@ -91,7 +92,7 @@ interface Plan {
   readonly start: () => void;
 }
 
-function usePlan(controls: Controls): Plan {
+function usePlan(controls: Controls, isStandalone: boolean): Plan {
   const { draft } = controls;
   const text = draft.planText ?? example;
   const [outcome, setOutcome] = useState<Outcome | null>(null);
@@ -124,11 +125,18 @@ function usePlan(controls: Controls): Plan {
     const key = draft.key || crypto.getRandomValues(new Uint32Array(4)).join('-');
     controls.edit({ key });
     const checked = await send('/validate', {}, true);
-    const started = checked.kind === 'done' ? await send('/config', { 'idempotency-key': key }, true) : checked;
+    // The command may have been restarted with another plan before the page has noticed.
+    const source =
+      checked.kind === 'done' && draft.copyOf !== undefined
+        ? await controls.call({ path: `/plan/text?run_id=${encodeURIComponent(draft.copyOf)}` })
+        : checked;
+    if (source !== checked && source.kind === 'failed') setOutcome(source);
+    const started = source.kind === 'done' ? await send('/config', { 'idempotency-key': key }, true) : source;
     if (started.kind === 'done') {
       controls.note(started.body.run_id ?? '', warningsOf(checked));
       await controls.refresh();
-      controls.edit({ form: null, key: '' });
+      const copy = isStandalone && { planText: text, files: draft.files, copyOf: started.body.run_id };
+      controls.edit({ form: null, key: '', ...copy });
     }
     setStarting(false);
   };

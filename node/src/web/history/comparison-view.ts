@@ -40,22 +40,15 @@ const maxSteps = 30;
 /** Compares two runs from the history, as `tutti compare` does. Each run is given by its key or its id. */
 export function ComparisonView({ controls, ...names }: Both<string> & { readonly controls: Controls }): ComponentChild {
   const before = useFetched<RunReport>(pathOfRun(names.before), controls);
-  // The runs load one after the other, so that the page asks for the token only once.
-  return before.body === null ? h(Pending, before) : h(Compared, { names, before: before.body, controls });
-}
-
-interface ComparedProps {
-  readonly names: Both<string>;
-  readonly before: RunReport;
-  readonly controls: Controls;
-}
-
-function Compared({ names, before, controls }: ComparedProps): ComponentChild {
   const after = useFetched<RunReport>(pathOfRun(names.after), controls);
-  const comparison = useMemo(() => after.body && compareRuns(before, after.body), [after.body]);
-  const picture = useMemo(() => after.body && comparisonPicture({ before, after: after.body }), [after.body]);
+  if (before.body === null) return h(Pending, before);
+  return after.body === null ? h(Pending, after) : h(Compared, { names, before: before.body, after: after.body });
+}
+
+function Compared({ names, before, after }: Both<RunReport> & { readonly names: Both<string> }): ComponentChild {
+  const comparison = useMemo(() => compareRuns(before, after), [before, after]);
+  const picture = useMemo(() => comparisonPicture({ before, after }), [before, after]);
   const [showsAll, setShowsAll] = useState(false);
-  if (comparison === null) return h(Pending, after);
   const { table, sentences, changed } = whatChanged(comparison, maxSteps);
   const { steps, leftOut } = notableChanges(comparison, maxSteps, 'tutti compare --json');
   const shown = steps.filter((step) => showsAll || changed.has(step));
@@ -70,11 +63,12 @@ function Compared({ names, before, controls }: ComparedProps): ComponentChild {
   });
   const onClick = (): void => goTo({ view: 'compare', before: names.after, after: names.before });
   const swap = h('button', { onClick }, 'Swap the runs');
+  const headline = headlineOfComparison(comparison);
   return h(
     Fragment,
     null,
-    heading(titleOf(comparison), [h('span', { class: 'state' }, 'comparison'), runs], swap),
-    verdictCard(headlineOfComparison(comparison), h('small', null, methodNote)),
+    heading(titleOf(comparison), [h('span', { class: 'state' }, 'comparison'), runs], swap, headline.outcome),
+    verdictCard(headline, h('small', null, methodNote)),
     picture && h(PictureCard, { picture }),
     h(TableCard, { table }),
     sentences.map((sentence) => muted(sentence)),

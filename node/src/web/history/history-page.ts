@@ -1,18 +1,16 @@
 import { type ComponentChild, Fragment, h } from 'preact';
 import type { RunReport } from '../../load/result/schema/report.ts';
-import { titleOf } from '../../report/title.ts';
 import type { Controls } from '../controls/controls.ts';
 import { Downloads } from '../run/downloads.ts';
 import { Measurements } from '../run/sections.ts';
-import { Events, runFacts } from '../run/summary.ts';
+import { Events, runHeading } from '../run/summary.ts';
 import { pathOfRun, Pending, useFetched } from './use-fetched.ts';
-import { heading } from '../parts.ts';
 import { ComparisonView } from './comparison-view.ts';
 import { HistoryView } from './history-view.ts';
 import type { Place } from './place.ts';
 
 export interface HistoryPageProps {
-  readonly place: Place;
+  readonly place: Exclude<Place, { view: 'current' }>;
   readonly controls: Controls;
 }
 
@@ -21,7 +19,7 @@ export function HistoryPage({ place, controls }: HistoryPageProps): ComponentChi
   const key = JSON.stringify(place);
   if (place.view === 'run') return h(KeptRunView, { key, name: place.run, controls });
   if (place.view === 'compare') return h(ComparisonView, { key, before: place.before, after: place.after, controls });
-  return h(HistoryView, { controls });
+  return h(HistoryView, { place, controls });
 }
 
 /** Shows the result of one run from the history. `name` is the run's key or its id. */
@@ -34,7 +32,7 @@ function KeptRunView({ name, controls }: { readonly name: string; readonly contr
   return h(
     Fragment,
     null,
-    heading(titleOf(report), runFacts(report), h(Downloads, { runId: report.run.id, pathOf, controls })),
+    runHeading(report, null, h(Downloads, { runId: report.run.id, pathOf, controls })),
     h(Measurements, { run: { report, progress: {}, recentSteps: [], recentRegions: [] }, isStale: false }),
     h(Events, { report }),
   );

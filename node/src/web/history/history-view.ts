@@ -1,11 +1,11 @@
 import { type ComponentChild, type ComponentChildren, Fragment, h } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
+import { useMemo } from 'preact/hooks';
 import { type KeptRun, type RunList, trendsOf } from '../../load/comparisons.ts';
 import { formatCounted, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
 import { dateText } from '../charts/plot-data.ts';
 import type { Controls } from '../controls/controls.ts';
 import { TableCard } from '../run/table.ts';
-import { goTo, Link } from './place.ts';
+import { goTo, type HistoryPlace, Link, replacePlace } from './place.ts';
 import { TrendChart } from './trend-chart.ts';
 import { Pending, useFetched } from './use-fetched.ts';
 import { badIfFailed, figure, tableOf, text } from '../../report/tables/table.ts';
@@ -14,16 +14,21 @@ import { heading, muted } from '../parts.ts';
 import { formatTime } from '../../report/content/figures.ts';
 import { shareText } from '../../load/figures/undiluted.ts';
 
-const refreshMs = 3_000;
 /** More charts would push the list off the screen. If the user chooses a plan, all its trends are shown. */
 const maxTrends = 2;
 
+interface HistoryViewProps {
+  readonly place: HistoryPlace;
+  readonly controls: Controls;
+}
+
 /** Lists the runs in the history, with the trends of their plans. The user can compare any two runs. */
-export function HistoryView({ controls }: { readonly controls: Controls }): ComponentChild {
-  const loaded = useFetched<RunList>('/runs', controls, refreshMs);
-  const [plan, setPlan] = useState('');
-  const [chosenKeys, setChosenKeys] = useState<readonly string[]>([]);
+export function HistoryView({ place, controls }: HistoryViewProps): ComponentChild {
+  const loaded = useFetched<RunList>('/runs', controls, { keepsChanging: true });
   const all = loaded.body?.runs;
+  // The address may name a plan whose runs are gone.
+  const plan = all?.find((run) => run.plan === place.plan)?.plan ?? '';
+  const chosenKeys = place.ticked?.split(' ') ?? [];
   const runs = useMemo(() => (all ?? []).filter((run) => plan === '' || run.plan === plan), [all, plan]);
   const trends = useMemo(() => trendsOf(runs), [runs]);
   if (loaded.body === null) return h(Pending, loaded);
@@ -33,9 +38,10 @@ export function HistoryView({ controls }: { readonly controls: Controls }): Comp
   // A third choice replaces the second, so that the user can compare one run with several others in turn.
   const choose = ({ key }: KeptRun): void => {
     const shown = chosenKeys.filter((each) => runs.some((run) => run.key === each));
-    setChosenKeys(shown.includes(key) ? shown.filter((each) => each !== key) : [...shown.slice(0, 1), key]);
+    const keys = shown.includes(key) ? shown.filter((each) => each !== key) : [...shown.slice(0, 1), key];
+    replacePlace({ ...place, ticked: keys.join(' ') });
   };
-  const onChange = (event: Event): void => setPlan((event.target as HTMLSelectElement).value);
+  const onChange = (event: Event): void => replacePlace({ ...place, plan: (event.target as HTMLSelectElement).value });
   const options = ['', ...plans].map((value) => h('option', { value }, value || 'All plans'));
   const filter = plans.length > 1 && h('select', { 'aria-label': 'Plan', value: plan, onChange }, options);
   const charts = trends

@@ -2,31 +2,33 @@ import { type ComponentChild, h } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import type { Controls } from '../controls/controls.ts';
-import { problemBox, quietButton } from '../parts.ts';
+import { problemBox } from '../parts.ts';
 
 /** `body` and `problem` are both null until the node has responded. */
 export interface Loaded<Body> {
   readonly body: Body | null;
   readonly problem: string | null;
-  readonly retry: () => void;
 }
 
-/** Fetches a path from the page's node. With `refreshMs`, it fetches again at that interval until a request fails. */
-export function useFetched<Body>(path: string, controls: Controls, refreshMs?: number): Loaded<Body> {
-  const [state, setState] = useState<Omit<Loaded<Body>, 'retry'>>({ body: null, problem: null });
-  const [attempt, setAttempt] = useState(0);
+const refreshMs = 3_000;
+
+/** Fetches a path from the page's node until that succeeds, or for as long as it is shown if it `keepsChanging`. */
+export function useFetched<Body>(path: string, controls: Controls, { keepsChanging = false } = {}): Loaded<Body> {
+  const [state, setState] = useState<Loaded<Body>>({ body: null, problem: null });
   useEffect(() => {
     let isWanted = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
     let shown = '';
     const read = async (): Promise<void> => {
-      const outcome = await controls.call({ path });
+      // If the token is refused, the live view asks for it.
+      const outcome = await controls.call({ path }, { mayAsk: false });
       if (!isWanted) return;
-      if (outcome.kind === 'cancelled')
-        return setState({ body: null, problem: 'You need the API token to see the history.' });
-      if (outcome.kind === 'failed')
+      if (keepsChanging || outcome.kind !== 'done') timer = setTimeout(() => void read(), refreshMs);
+      if (outcome.kind === 'cancelled') return;
+      if (outcome.kind === 'failed') {
+        shown = '';
         return setState({ body: null, problem: outcome.code === '' ? 'The node did not respond.' : outcome.message });
-      if (refreshMs !== undefined) timer = setTimeout(() => void read(), refreshMs);
+      }
       const text = JSON.stringify(outcome.body);
       if (text !== shown) setState({ body: mapTexts(outcome.body as Body, visibleText), problem: null });
       shown = text;
@@ -36,14 +38,12 @@ export function useFetched<Body>(path: string, controls: Controls, refreshMs?: n
       isWanted = false;
       clearTimeout(timer);
     };
-  }, [path, attempt]);
-  return { ...state, retry: () => setAttempt(attempt + 1) };
+  }, [path]);
+  return state;
 }
 
-/** Shows "Loading", or the error and a button to try again. */
-export function Pending({ problem, retry }: Pick<Loaded<unknown>, 'problem' | 'retry'>): ComponentChild {
-  if (problem === null) return h('p', { class: 'muted', role: 'status' }, 'Loading');
-  return problemBox(problem, ' ', quietButton('Try again', retry));
-}
+/** Shows "Loading", or the error of the latest attempt. */
+export const Pending = ({ problem }: Pick<Loaded<unknown>, 'problem'>): ComponentChild =>
+  problem === null ? h('p', { class: 'muted', role: 'status' }, 'Loading') : problemBox(problem);
 
 export const pathOfRun = (key: string): string => `/runs/${encodeURIComponent(key)}`;

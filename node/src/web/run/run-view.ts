@@ -5,15 +5,14 @@ import { isUnlimited, iterationsText, stageText } from '../../load/figures/run.t
 import { defaultGracefulStopMs } from '../../load/plan/limits.ts';
 import { isStoppable, type LiveRun, type LiveView, type RunProgress } from '../../load/result/progress.ts';
 import { capitalized, clockTime, formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
+import type { Draft } from '../connection/handover.ts';
 import type { Controls } from '../controls/controls.ts';
 import { LoadDialog, StopDialog } from '../controls/dialogs.ts';
 import { withFiles } from '../controls/plan-files.ts';
 import { useDroppedFiles } from '../controls/plan-form.ts';
 import { Downloads } from './downloads.ts';
-import { Events, runFacts } from './summary.ts';
+import { Events, runHeading } from './summary.ts';
 import { Measurements, Nodes } from './sections.ts';
-import { titleOf } from '../../report/title.ts';
-import { heading } from '../parts.ts';
 
 interface RunViewProps {
   readonly view: LiveView;
@@ -45,15 +44,16 @@ async function openPlan({ view, run, controls }: RunViewProps, dropped: readonly
     note(visibleText((error as Error).message)),
   );
   if (!added) return;
-  let { planText } = added;
-  if (planText === null && view.isStandalone) {
+  let copy: Partial<Draft> = {};
+  if (added.planText === null && view.isStandalone) {
     const outcome = await controls.call({ path: '/plan/text' });
     if (outcome.kind === 'cancelled') return;
     if (outcome.kind === 'failed') note(`The editor shows an example instead of your plan: ${outcome.message}`);
     // A text area turns all line ends into \n. The text must match, or the positions of problems would be off.
-    if (outcome.kind === 'done') planText = outcome.body.plan?.replace(/\r\n?/g, '\n') ?? null;
+    if (outcome.kind === 'done')
+      copy = { planText: outcome.body.plan!.replace(/\r\n?/g, '\n'), copyOf: outcome.body.run_id };
   }
-  controls.edit({ ...added, planText, form: 'plan', ...(dropped.length > 0 && { key: '' }) });
+  controls.edit({ ...added, ...copy, form: 'plan', ...(dropped.length > 0 && { key: '' }) });
 }
 
 function Heading(props: RunViewProps): ComponentChild {
@@ -72,7 +72,7 @@ function Heading(props: RunViewProps): ComponentChild {
   }, [hasEnded]);
   const pathOf = (extension: string): string =>
     `/result${extension === 'json' ? '' : `.${extension}`}?run_id=${encodeURIComponent(progress.runId)}`;
-  return heading(titleOf(report), runFacts(report, run), [
+  return runHeading(report, run, [
     h(
       'div',
       { class: 'actions' },

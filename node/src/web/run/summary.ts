@@ -1,5 +1,5 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
-import { eventsOf, type Headline, headlineText, overviewOf, timeNotes } from '../../load/judgement.ts';
+import { eventsOf, type Headline, headlineOf, headlineText, overviewOf, timeNotes } from '../../load/judgement.ts';
 import { failedLabel, shareText, worstFailures } from '../../load/figures/undiluted.ts';
 import { caveatOf, describeActual, isFlattered, listedThresholds, outcomeOf } from '../../load/figures/thresholds.ts';
 import type { LiveRun, RecentFigures } from '../../load/result/progress.ts';
@@ -16,15 +16,16 @@ import { dateText } from '../charts/plot-data.ts';
 import { eventTone } from '../../report/event-names.ts';
 import { loadText, type ShownRun } from '../status.ts';
 import { perSecond } from '../../report/series.ts';
-import { card, muted } from '../parts.ts';
-import { labelledId, profileText } from '../../report/title.ts';
+import { card, heading, muted } from '../parts.ts';
+import { labelledId, profileText, titleOf } from '../../report/title.ts';
 import { httpVersionsText } from '../../report/kinds/request.ts';
 import { formatTime } from '../../report/content/figures.ts';
 
 /** The top of a run's page: its verdict and key figures, and also its list of events. */
 
-/** Draws the state of a run and the facts beside its title. A run from the history has no `live`. */
-export function runFacts({ run, totals }: RunReport, live?: LiveRun): ComponentChildren {
+/** Draws the title of a run, with its state and its facts. A run from the history has no `live`. */
+export function runHeading(report: RunReport, live: LiveRun | null, actions: ComponentChildren): ComponentChild {
+  const { run, totals } = report;
   const standby = live?.progress.standbyPerSecond;
   const facts = [
     profileText(run),
@@ -38,7 +39,9 @@ export function runFacts({ run, totals }: RunReport, live?: LiveRun): ComponentC
     labelledId(run),
   ];
   const state = run.ended === 'stopped' ? 'stopped' : (live?.progress ?? run).state;
-  return [h('span', { class: `state ${state}`, role: 'status' }, state), muted(facts.filter(Boolean).join(' · '))];
+  const badge = h('span', { class: `state ${state}`, role: 'status' }, state);
+  const details = [badge, muted(facts.filter(Boolean).join(' · '))];
+  return heading(titleOf(report), details, actions, headlineOf(report).outcome);
 }
 
 function toneOf(threshold: ThresholdReport): string {

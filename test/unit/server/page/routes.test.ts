@@ -13,10 +13,10 @@ beforeAll(async () => {
 afterAll(closeServers);
 
 describe('the files of the live page', () => {
-  it('are complete, need no token, and have less than 345 KB', async () => {
+  it('are complete, need no token, and have less than 350 KB', async () => {
     const files = await fetchPage(origin);
     expect([...files.keys()]).toEqual(expect.arrayContaining(['/page/web/app.ts', '/page/packages/uplot.js']));
-    expect(Buffer.byteLength([...files.values()].join(''))).toBeLessThan(345_000);
+    expect(Buffer.byteLength([...files.values()].join(''))).toBeLessThan(350_000);
   });
 
   it('keep the indentation of the example plan', async () => {

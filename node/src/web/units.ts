@@ -1,0 +1,15 @@
+import { type ComponentChildren, Fragment, options } from 'preact';
+
+const spaceBeforeUnit = /(?<=\d) (?=%|(?:ms|s|min|h|(?:[KMGT]i?)?B|[a-z]+\/s)\b)/g;
+
+function unbroken(children: ComponentChildren): ComponentChildren {
+  if (Array.isArray(children)) return children.map(unbroken);
+  return typeof children === 'string' ? children.replace(spaceBeforeUnit, '\u00a0') : children;
+}
+
+/** Keeps each number on one line with its unit, in every text of the page. The sentences come from many modules. */
+export function keepUnits(): void {
+  options.vnode = ({ type, props }) => {
+    if (typeof type === 'string' || type === Fragment) props.children = unbroken(props.children);
+  };
+}
