@@ -254,7 +254,7 @@ it('the history has one name and trend for an unnamed plan, and names a changed 
   await button(page, 'New run').waitFor();
 
   await page.getByRole('link', { name: 'History' }).click();
-  const changed = /5 iterations\/s, changed at \d+:\d\d \(5\/s to 2\/s\)/;
+  const changed = /5\siterations\/s, changed at \d+:\d\d\s\(5\/s\sto 2\/s\)/;
   const rows = page.getByRole('table', { name: 'Runs' }).getByRole('row', { name: 'plan.yaml' });
   await rows.first().getByText(changed).waitFor();
   expect(await rows.count()).toBe(3);

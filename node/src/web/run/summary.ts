@@ -1,5 +1,6 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
 import { eventsOf, type Headline, headlineOf, headlineText, overviewOf, timeNotes } from '../../load/judgement.ts';
+import { actualLoadText } from '../../load/figures/run.ts';
 import { failedLabel, shareText, worstFailures } from '../../load/figures/undiluted.ts';
 import { caveatOf, describeActual, isFlattered, listedThresholds, outcomeOf } from '../../load/figures/thresholds.ts';
 import type { LiveRun, RecentFigures } from '../../load/result/progress.ts';
@@ -29,7 +30,7 @@ export function runHeading(report: RunReport, live: LiveRun | null, actions: Com
   const standby = live?.progress.standbyPerSecond;
   const facts = [
     profileText(run),
-    live ? loadText(live) : run.load,
+    live ? loadText(live) : actualLoadText(report),
     run.target !== undefined && `target ${run.target}`,
     totals.httpVersions && httpVersionsText(totals.httpVersions),
     run.ended !== null && formatRunTime(run.durationMs),
