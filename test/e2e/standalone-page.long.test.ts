@@ -253,8 +253,9 @@ it('the history has one name and trend for an unnamed plan, and names a changed 
   await confirm(page, 'Stop the run');
   await button(page, 'New run').waitFor();
 
-  await page.getByRole('link', { name: 'History' }).click();
   const changed = /5\siterations\/s, changed at \d+:\d\d\s\(5\/s\sto 2\/s\)/;
+  await page.locator('.heading').getByText(changed).waitFor();
+  await page.getByRole('link', { name: 'History' }).click();
   const rows = page.getByRole('table', { name: 'Runs' }).getByRole('row', { name: 'plan.yaml' });
   await rows.first().getByText(changed).waitFor();
   expect(await rows.count()).toBe(3);
@@ -398,6 +399,11 @@ it(
     expect(asked).not.toContain('/config');
     hasNoticed = true;
     await press(button(page, 'New run'));
+    expect(await editor.inputValue()).toBe(nextPlan);
+    await editor.fill(pausingPlan(target.url));
+    await page.getByText('This is your draft').waitFor();
+    await press(button(page, 'Discard draft'));
+    await page.getByText('Edit the plan').waitFor();
     expect(await editor.inputValue()).toBe(nextPlan);
     await page.unrouteAll({ behavior: 'ignoreErrors' });
     expect(faults).toEqual([]);

@@ -59,6 +59,8 @@ it.each<readonly [string, (host: string, clients: string, path: string) => strin
   ['before the forwarded clients', (host, clients, path) => line(0, path).replace('192.0.2.7', `${host} ${clients}`)],
   ['before them and the proxy', (host, clients, path) => `${host}:443 ${clients} ${line(0, path)}`],
   ['before the proxy and them', (host, clients, path) => `${host} ${line(0, path).replace(' ', ` ${clients} `)}`],
+  ['in the request line, after a server', (host, _, path) => `main.example:443 ${line(0, `http://${host}${path}`)}`],
+  ['after the status, and after a server', (host, _, path) => `_ ${line(0, path).trim()} host=${host}\n`],
   ['in the request line', (host, _, path) => line(0, `http://${host}:8080${path}`)],
 ])('takes the busiest host %s', async (_, lineOf) => {
   const linesTo = (host: string, times: number): string =>
@@ -71,6 +73,12 @@ it.each<readonly [string, (host: string, clients: string, path: string) => strin
   expect(summary).toContain('also has requests to wiki.example');
   expect(summary).not.toMatch(/not sure|192\.0|db8|account7/);
   expect((await importLog(text, { host: ['wiki.example'] })).paths).toHaveLength(6);
+});
+
+it('names the servers that it adds up for one value of host=', async () => {
+  const text = many(6, (n) => `${n % 2 ? 'shop' : 'wiki'}.example ${line(n, `/${n}`).trim()} host=web1\n`);
+  expect((await importLog(text)).summary).toMatch(/not sure:[^]*shop\.example/);
+  expect((await importLog(text, { source: ['shop.example'] })).paths).toEqual(['/1', '/3', '/5']);
 });
 
 it('leaves out a search for an open proxy without a doubt, and prints no odd host', async () => {

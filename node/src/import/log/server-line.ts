@@ -33,24 +33,29 @@ export function readServerLine(line: string, formats: LineFormats, filtersHost: 
   format.statuses.add(status, tail);
   // A WebSocket is left out anyway, and may have begun hours before the rest of the log.
   const { timeMs, mayBeEnd } = status === 101 ? { timeMs: loggedMs, mayBeEnd: false } : startOf(loggedMs, format, tail);
-  const named = head.host ?? hostIn(format.valueOf(tail, 'host='));
   const behindPrefix = filtersHost ? head.sources.find(({ field }) => field === 'host') : undefined;
   // An address in a URL names no site, so it counts only if the import asks for a host.
   const inUrl = host !== '' && (filtersHost || !address.test(host)) ? host : undefined;
+  const requested = hostIn(format.valueOf(tail, 'host=')) ?? hostIn(inUrl);
+  // The name before the client is then the server's, which may serve several hosts.
+  const server = requested !== undefined && head.host !== requested ? head.host : undefined;
+  const sources = format.sourcesOf(tail, head);
   return {
     timeMs,
     mayBeEnd,
     zoneMinutes: time.zoneMinutes,
     layer: webServer,
-    host: named ?? hostIn(behindPrefix?.name ?? inUrl) ?? '',
-    hostMayBeUser: named === undefined ? behindPrefix?.kind === 'name' : head.hostMayBeUser,
+    host: requested ?? head.host ?? hostIn(behindPrefix?.name) ?? '',
+    hostMayBeUser: requested === undefined && (head.hostMayBeUser || behindPrefix?.kind === 'name'),
     method: fields[2] ?? unusual?.[1] ?? '',
     path,
     status,
     id: '',
     bytes: status === 206 ? Number(format.valueOf(tail, 'bytes')) || 0 : 0,
     answeredBy: isOwnAnswer(status, format, tail) ? 'balancer' : null,
-    sources: format.sourcesOf(tail, head),
+    sources: server
+      ? [...sources, { field: 'server', name: server, kind: head.hostMayBeUser ? 'name' : 'service' }]
+      : sources,
   };
 }
 

@@ -69,3 +69,9 @@ export function planBody(planText: string, files: readonly DataFile[]): FormData
 
 /** A plan is a mapping, while a file that it includes is a list of steps. */
 const holdsList = (yaml: string): boolean => /^(?:-\s|\[)/.test(yaml.replace(/#.*|^---|^%.*/gm, '').trimStart());
+
+/** Makes a draft of the response to `GET /plan/text`. A text area has only \n, and problems must point to its positions. */
+export const copiedPlan = ({ plan, run_id }: { readonly plan?: string; readonly run_id?: string }): Partial<Draft> => ({
+  planText: plan!.replace(/\r\n?/g, '\n'),
+  copyOf: run_id,
+});

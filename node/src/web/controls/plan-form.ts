@@ -8,7 +8,7 @@ import type { Outcome } from '../connection/requests.ts';
 import type { Controls } from './controls.ts';
 import { Editor, goTo } from './editor.ts';
 import { type Problem, problemsOf } from './input.ts';
-import { bytesOf, planBody, withFiles } from './plan-files.ts';
+import { bytesOf, copiedPlan, planBody, withFiles } from './plan-files.ts';
 import { heading, muted } from '../parts.ts';
 
 const example = `version: '1.0'
@@ -53,11 +53,17 @@ export function PlanForm({ view, controls }: PlanFormProps): ComponentChild {
     plan.add([...(input.files ?? [])]);
     input.value = '';
   };
+  // A draft outlives a restart of the command, so it may be for another target than the run that is shown.
+  const isDraft = view.isStandalone && hasRun && controls.draft.planText !== null && !controls.draft.copyOf;
+  const hint = isDraft
+    ? 'This is your draft, and not the plan of the last run.'
+    : 'Edit the plan, or drop a YAML file and its data files on this page.';
   const start = { class: 'primary', 'aria-disabled': plan.isStarting, onClick: plan.start };
   const actions = h(
     'div',
     { class: 'actions' },
     hasRun && h('button', { onClick: () => controls.edit({ form: null }) }, isBusy ? 'Watch the run' : 'Last result'),
+    isDraft && h('button', { onClick: plan.discard }, 'Discard draft'),
     h('input', { ref: picker, type: 'file', multiple: true, hidden: true, onChange: onChosen }),
     h('button', { onClick: () => picker.current?.click() }, 'Open files'),
     h('button', { onClick: plan.check }, 'Check'),
@@ -66,7 +72,7 @@ export function PlanForm({ view, controls }: PlanFormProps): ComponentChild {
   return h(
     'section',
     { class: 'plan' },
-    heading('New run', muted('Edit the plan, or drop a YAML file and its data files on this page.'), actions),
+    heading('New run', muted(hint), actions),
     isBusy &&
       !plan.isStarting &&
       h('p', { class: 'notice' }, 'A run is in progress. The page keeps this plan while you watch or stop it.'),
@@ -88,6 +94,7 @@ interface Plan {
   readonly isStarting: boolean;
   readonly edit: (change: Partial<Draft>) => void;
   readonly add: (files: readonly File[]) => void;
+  readonly discard: () => void;
   readonly check: () => void;
   readonly start: () => void;
 }
@@ -140,6 +147,11 @@ function usePlan(controls: Controls, isStandalone: boolean): Plan {
     }
     setStarting(false);
   };
+  const discard = async (): Promise<void> => {
+    const source = await controls.call({ path: '/plan/text' });
+    if (source.kind === 'done') edit({ ...copiedPlan(source.body), files: [] });
+    else setOutcome(source);
+  };
   const refuse = (error: unknown): void =>
     setOutcome({ kind: 'failed', code: '', message: visibleText((error as Error).message) });
   return {
@@ -148,6 +160,7 @@ function usePlan(controls: Controls, isStandalone: boolean): Plan {
     isStarting,
     edit,
     add: (files) => void withFiles(draft, files).then(edit, refuse),
+    discard: () => void discard(),
     check: () => void (isStarting || send('/validate', {}, true)),
     start: () => void (isStarting || start()),
   };

@@ -8,7 +8,7 @@ import { capitalized, clockTime, formatCounted, formatRunTime } from '../../lib/
 import type { Draft } from '../connection/handover.ts';
 import type { Controls } from '../controls/controls.ts';
 import { LoadDialog, StopDialog } from '../controls/dialogs.ts';
-import { withFiles } from '../controls/plan-files.ts';
+import { copiedPlan, withFiles } from '../controls/plan-files.ts';
 import { useDroppedFiles } from '../controls/plan-form.ts';
 import { Downloads } from './downloads.ts';
 import { Events, runHeading } from './summary.ts';
@@ -49,9 +49,7 @@ async function openPlan({ view, run, controls }: RunViewProps, dropped: readonly
     const outcome = await controls.call({ path: '/plan/text' });
     if (outcome.kind === 'cancelled') return;
     if (outcome.kind === 'failed') note(`The editor shows an example instead of your plan: ${outcome.message}`);
-    // A text area turns all line ends into \n. The text must match, or the positions of problems would be off.
-    if (outcome.kind === 'done')
-      copy = { planText: outcome.body.plan!.replace(/\r\n?/g, '\n'), copyOf: outcome.body.run_id };
+    if (outcome.kind === 'done') copy = copiedPlan(outcome.body);
   }
   controls.edit({ ...added, ...copy, form: 'plan', ...(dropped.length > 0 && { key: '' }) });
 }

@@ -30,7 +30,7 @@ export function runHeading(report: RunReport, live: LiveRun | null, actions: Com
   const standby = live?.progress.standbyPerSecond;
   const facts = [
     profileText(run),
-    live ? loadText(live) : actualLoadText(report),
+    live && run.ended === null ? loadText(live) : actualLoadText(report),
     run.target !== undefined && `target ${run.target}`,
     totals.httpVersions && httpVersionsText(totals.httpVersions),
     run.ended !== null && formatRunTime(run.durationMs),
