@@ -19,7 +19,7 @@ it.each([
       run: ([verb, kind]: string[]) => (verbs.push(verb!), Promise.resolve(kind === 'secret' ? '{"data":{}}' : '')),
     },
     spec: { name: 'load', digest: 'd', ttlMs: 1_800_000, values: { secrets: {}, env: {}, settings: {} } },
-    loaded: { plan: { durationMs: 1_000 } },
+    loaded: { plan: { durationMs: 1_000, scenarios: [] } },
   } as unknown as RunRequest);
   await cluster.create();
   expect([await cluster.remove(result), verbs.includes('delete')]).toEqual([isDeleted, isDeleted]);
