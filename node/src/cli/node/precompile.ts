@@ -19,7 +19,7 @@ export function addPrecompileCommand(program: Command): void {
       import('../plan/validate.ts'),
       import('../url/url-plan.ts'),
       import('../results/own-history.ts'),
-      import('../../lib/logger.ts'),
+      import('../terminal/command-log.ts'),
       import('../../load/parsing.ts'),
       loadGenerator(),
       loadGenerator('reading'),
