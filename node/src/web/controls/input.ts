@@ -5,7 +5,7 @@ import type { LiveRun } from '../../load/result/progress.ts';
 
 /** Parses the fields of the dialogs, and formats the problems of a plan. */
 
-/** Returns the token that was entered, by itself or in the address or the whole line that `tutti run` printed. */
+/** Extracts the token from the user's input, which may also be the URL or the line that `tutti run` printed. */
 export const tokenIn = (entered: string): string => /#token=(\w+)(?:\s|$)/.exec(entered)?.[1] ?? entered.trim();
 
 export interface Problem {

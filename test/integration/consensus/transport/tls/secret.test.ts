@@ -82,7 +82,7 @@ describe.each(networkTransports)('%s transport with a secret', (protocol, create
     expect([...a.seen.up, ...b.seen.up]).toEqual([]);
   });
 
-  it('names a wrong secret to a node that only asks who is there', async () => {
+  it('reports a wrong secret when a node only asks for a peer’s identity', async () => {
     const { cluster, start } = prepare();
     await start('a', { security });
     const warnings: string[] = [];
