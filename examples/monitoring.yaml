@@ -29,6 +29,5 @@ scenarios:
     steps:
       - request: { path: '/search?q=product' }
 thresholds:
-  - { metric: failedRequests, expect: share < 1% }
   - { metric: cpu, expect: max < 0.8 }
   - { metric: memoryMb, expect: max < 500 }

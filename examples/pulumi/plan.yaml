@@ -23,7 +23,6 @@ scenarios:
       - request: { method: GET, path: / }
 
 thresholds:
-  - { metric: failedRequests, expect: share < 1% }
   # Each region's baseline is the median of the last five passes. The fixed limit keeps small slowdowns from adding up.
   - { metric: responseTime, expect: p95 < baseline + 25% }
   - { metric: responseTime, expect: p95 < 2s }

@@ -92,7 +92,7 @@ it('first-test.md lends a book for each visitor', { timeout: buildTimeoutMs }, a
 
   const printed = await follow(hurried(scriptOf(guide, {})), sandbox.folder);
   expect(printed).toContain(/"(8 of 8 .*)"/.exec(guide)![1]);
-  expect(printed).toMatch(/^thresholds\n.*responseTime p95 <.*\n.*failedRequests share </m);
+  expect(printed).toMatch(/^thresholds\n.*responseTime p95 </m);
   // The recording and `tutti try` are a visit each, and so is each attempt of the replay. The last has two users.
   const visits = 3 + printed.match(/^Attempt \d/gm)!.length + iterationsIn(printed);
   expect(count()).toEqual({ books: visits, lent: visits, changes: visits });

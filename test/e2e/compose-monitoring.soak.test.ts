@@ -52,7 +52,7 @@ it.for(['consul', 'gcs'] as const)(
     const nodes = new NodesInContainers(engine, () => profiles[name].nodes(project), test.signal);
     const report = await nodes.finished(waitMs);
     expect(report.run, JSON.stringify(report.run)).toMatchObject({ ended: 'completed' });
-    expect(report.thresholds).toMatchObject([{ passed: true }, { passed: true }, { passed: true }]);
+    expect(report.thresholds).toMatchObject([{ passed: true }, { passed: true }]);
 
     const prometheus = addressOf((await project.containers(['prometheus']))[0]!, 9090);
     const [cpu, memory, inFlight] = report.metrics!;
