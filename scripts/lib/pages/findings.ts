@@ -37,12 +37,12 @@ jq '.findings[] | select(.code == "target_overloaded") | .figures.servedPerSecon
 | \`figures\` | numbers by name; a name ends with its unit, and a share is a fraction of 1; a figure that does not apply is omitted |
 | \`fromMs\`, \`toMs\` | the part of the run that the finding concerns, if that is known |
 
-\`GET /live\` has the findings so far. A result that 0.6.0 or an earlier release wrote has no such list. Thresholds, stalls,
-outages of regions, slowdowns and the highest sustained rate have fields of their own.
+\`GET /live\` has the findings so far. Thresholds, stalls, outages of regions, slowdowns and the highest sustained rate have fields of their own.
 
 ## The target
 
-These findings stand right under the headline, [the gravest first](timeline.md#what-the-target-did). They change neither the verdict nor the exit code.
+These findings stand right under the headline, [the gravest first](timeline.md#what-the-target-did). They never change the verdict, and
+only a [doubt about a page](responses.md) changes the exit code.
 
 ${table(['code', 'meaning', 'figures'], ofTarget)}
 

@@ -13,7 +13,7 @@ const headlines: Readonly<Record<Exclude<RunOutcome, `Completed${string}`>, stri
   'Passed with overload': 'the target [fell behind](timeline.md#falling-behind), or its throughput levelled off',
   'Passed with stalls': 'the target [hung](timeline.md#stalls) for a time',
   'Passed with slowdown': 'the target became at least five times slower, and was not seen to recover',
-  'Passed with doubts': 'only in results of 0.9.0, where a doubt failed no run',
+  'Passed with doubts': 'only in a saved result whose rules let a doubt about a page pass',
   Failed:
     'a threshold or the teardown failed, [too much failed](thresholds.md#failures), or [a page may be wrong](responses.md)',
   'Too slow': 'no threshold failed, but the target [slowed the load down](thresholds.md#target-limited-runs)',
