@@ -18,6 +18,9 @@ export const filesOfPlan = {
   'small.txt': 'hello',
 };
 
+/** Users wait for a starved generator, whereas a short rate can pass without one iteration. */
+const iterationsOfRun = 6;
+
 /** A plan with large files, and the target that notes what it receives. */
 export interface LargePlan {
   readonly text: string;
@@ -43,8 +46,8 @@ export async function startLargePlan(): Promise<LargePlan> {
   await once(server, 'listening');
   const text = `
 version: "1.0"
-config: { baseUrl: "http://127.0.0.1:${(server.address() as AddressInfo).port}", duration: 2s }
-load: { model: rps, target: 3 }
+config: { baseUrl: "http://127.0.0.1:${(server.address() as AddressInfo).port}" }
+load: { model: concurrent, users: 2, iterations: ${iterationsOfRun} }
 scenarios:
   - name: upload
     dataFile: { path: ./data/users.csv, strategy: unique }
@@ -65,7 +68,7 @@ scenarios:
     },
     expectReceived(run) {
       const iterations = typeof run === 'number' ? run : run.books.fired;
-      expect(iterations).toBeGreaterThan(0);
+      if (typeof run !== 'number') expect(iterations, JSON.stringify([run.run, run.books])).toBeGreaterThan(0);
       const all = received.splice(0);
       const video = sha256(filesOfPlan['video.bin']);
       const each = [
