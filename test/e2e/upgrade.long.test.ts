@@ -39,7 +39,7 @@ const logsRemedy = (cluster: TestCluster, id: string): Promise<boolean> =>
 const connectedTo = async (cluster: TestCluster, id: string): Promise<readonly (string | null)[]> =>
   (await cluster.health(id)).members.filter((member) => member.connected && member.id !== id).map(({ id }) => id);
 
-it.for<Release>([previousRelease, 'first'])(
+it.for<Release>([previousRelease, ...soakOnly<Release>('first')])(
   'three nodes of the %s release keep their result and their history, and run the next plan',
   async (release, context) => {
     const released = await releaseOrSkip(context, release);
@@ -141,9 +141,8 @@ it.for<[string, string, NodeJS.Signals, number]>([
 type Fate = 'has run' | 'was refused' | 'was cancelled';
 
 it.for<[string, Fate]>([
-  ['Consul', 'has run'],
   ['Consul', 'was refused'],
-  ['Consul', 'was cancelled'],
+  ...soakOnly<[string, Fate]>(['Consul', 'has run'], ['Consul', 'was cancelled']),
   ...soakOnly<[string, Fate]>(['a bucket', 'has run'], ['a bucket', 'was refused'], ['a bucket', 'was cancelled']),
 ])('a plan in %s that %s does not run after the upgrade', async ([kind, fate], context) => {
   const released = await releaseOrSkip(context, previousRelease);

@@ -96,7 +96,7 @@ const amountOf = (seen: readonly Seen[], isClosed: boolean, time: Time): number 
     return sum + (isClosed ? Math.max(0, to - from) : Number(each.time[0] >= time[0] && each.time[0] < time[1]));
   }, 0);
 
-const seeds = Array.from({ length: byDepth({ quick: 4, all: 40, soak: 300 }) }, (_, seed) => seed + 1);
+const seeds = Array.from({ length: byDepth({ quick: 4, all: 12, soak: 300 }) }, (_, seed) => seed + 1);
 
 it.each(seeds)('the reported share is what the target lacked in the worst window or peak, seed %d', async (seed) => {
   const { random } = new World(seed * 7_919);

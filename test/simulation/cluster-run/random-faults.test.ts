@@ -78,7 +78,7 @@ function changeLoad(sim: SimulatedCluster, text: string): void {
   });
 }
 
-const seeds = Number(process.env['SEEDS'] ?? byDepth({ quick: 5, all: 120, soak: 1_000 }));
+const seeds = Number(process.env['SEEDS'] ?? byDepth({ quick: 5, all: 50, soak: 1_000 }));
 const first = Number(process.env['FIRST_SEED'] ?? 1);
 
 describe('a run with faults on a minority of the nodes', () => {

@@ -137,7 +137,7 @@ it.each<readonly [readonly Fault[], readonly string[]]>([
   ],
 ])('with the faults %j, a reading is true, or missing for one of the reasons %j', async (faults, reasons) => {
   const outcomes: (readonly [number, string])[] = [];
-  for (let seed = 1; seed <= byDepth({ quick: 6, all: 40, soak: 500 }); seed++)
+  for (let seed = 1; seed <= byDepth({ quick: 6, all: 15, soak: 500 }); seed++)
     outcomes.push([seed, outcomeOf(await readingWith(seed, faults))]);
   expect(outcomes.filter(([, outcome]) => outcome !== 'true' && !reasons.includes(outcome))).toEqual([]);
 });

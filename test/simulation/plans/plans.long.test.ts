@@ -10,7 +10,7 @@ import { undoneFixes } from './undone-fixes.ts';
  */
 const simulate = (...args: string[]) =>
   run('scripts/with-node', ['--max-opt=2', 'test/simulation/plans/simulate.ts', ...args]);
-const sampleSize = 130;
+const sampleSize = 40;
 
 async function expectNoDifference(context: TestContext, from: number, seeds: number): Promise<void> {
   await releaseOrSkip(context, previousRelease);

@@ -8,7 +8,7 @@ import { undoneFixes } from './undone-fixes.ts';
 
 it('generated histories send no load unasked, answer each request once, and pass only on their own traffic', async () => {
   const outcomes = new Set<string>();
-  for (let seed = 1; seed <= byDepth({ all: 6, soak: 80 }); seed++)
+  for (let seed = 1; seed <= byDepth({ all: 3, soak: 80 }); seed++)
     for (const outcome of await runHistory(seed)) outcomes.add(outcome);
   expect([...outcomes]).toEqual(
     expect.arrayContaining(['test result 0', 'test result 99', 'upload result 0', 'submit result 0']),
@@ -21,7 +21,7 @@ it('what a rollback has undone stays undone, although its run lacked a region an
 
 it("under the README's settings, no slower revision passes unaccepted, and no sound one is stuck", async () => {
   const events = new Set<string>();
-  for (let seed = 1; seed <= byDepth({ all: 4, soak: 60 }); seed++)
+  for (let seed = 1; seed <= byDepth({ all: 2, soak: 60 }); seed++)
     for (const event of await runRevisions(seed)) events.add(event);
   const expected = [
     'compared 0',

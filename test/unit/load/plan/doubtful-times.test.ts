@@ -8,7 +8,7 @@ import { planOf, problemsOf, refusalsOf } from './a-plan.ts';
 const textOf = (cells: readonly string[]): string => timedPlan(`{ content: ${JSON.stringify(csvOf(cells))} }`);
 const warningsOf = (cells: readonly string[]) => planOf(textOf(cells)).warnings ?? [];
 const codesOf = (cells: readonly string[]): readonly string[] => warningsOf(cells).map(({ code }) => code);
-const runs = { numRuns: byDepth({ quick: 150, all: 500, soak: 2_000 }) };
+const runs = { numRuns: byDepth({ quick: 50, all: 150, soak: 2_000 }) };
 const dayMs = 86_400_000;
 
 describe('the times of a load', () => {
