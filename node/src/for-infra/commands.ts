@@ -8,7 +8,7 @@ export { ClusterClient } from '../cli/cluster/client.ts';
 export { sendRequest } from '../cli/cluster/node-request.ts';
 export { addSummaryOptions, checkOutputFiles, fail, printReport, wantsColor } from '../cli/output.ts';
 export { addFlagHints } from '../cli/help/flag-hints.ts';
-export { type GivenPlan, loadEditedPlan, loadPlanOrUrl } from '../cli/plan/plan-file.ts';
+export { type GivenPlan, loadPlanOrUrl } from '../cli/plan/plan-file.ts';
 export { addPlanOptions } from '../cli/plan/plan-overrides.ts';
 export { addBaselineOption, type BaselineOptions, withBaseline } from '../cli/results/baseline-option.ts';
 export { historyOption, runSaver } from '../cli/results/run-saver.ts';

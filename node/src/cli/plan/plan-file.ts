@@ -58,10 +58,6 @@ export async function loadPlanSilently(
 /** A plan from a file or for a URL. */
 export interface GivenPlan extends LoadedPlan, Pick<UrlPlan, 'folder' | 'credentials'> {}
 
-/** Parses an edited text of a plan, and reads the files that it names now. Rejects with PLAN_INVALID. */
-export const loadEditedPlan = ({ displayName, folder }: GivenPlan, text: string): Promise<LoadedPlan> =>
-  parseWith({}, text, displayName, folder);
-
 /** Like `loadPlan`, but also accepts a URL, for which it writes a plan. */
 export async function loadPlanOrUrl(
   plan: string,

@@ -81,10 +81,6 @@ function pausesOf(scenario: Scenario): Extent {
 export const pauseMsOf = (plan: Plan, { scenarios }: Pick<Schedule, 'scenarios'>, end: 'least' | 'most'): number =>
   weightedMean({ ...plan, scenarios: scenarios.map((at) => plan.scenarios[at]!) }, (each) => pausesOf(each)[end]) || 0;
 
-/** Returns whether pauses can raise a limit in flight of this plan. */
-export const pausesUnderRate = (plan: Plan): boolean =>
-  schedulesOf(plan).some((schedule) => !schedule.isClosed && pauseMsOf(plan, schedule, 'most') > 0);
-
 /** How much one iteration does, at least and at most, if all its steps succeed at the first attempt. */
 export interface Extent {
   readonly least: number;
