@@ -7,6 +7,7 @@ import { inspect } from 'node:util';
 import { filesOf, needsOf, suiteNames } from '../test/suites.ts';
 import { skippedTags } from '../test/support/depth.ts';
 import { recordDurations } from '../test/support/durations.ts';
+import { layOutPackage } from '../test/support/tutti-path.ts';
 import { readTestOptions } from './lib/test-options.ts';
 import { durationsOf, failuresOf, skippedOf, slowestOf, type TestReport } from './lib/test-report.ts';
 
@@ -22,11 +23,16 @@ if (all && paths.length === 0) console.log(`Suites: ${suites.join(', ')}`);
 
 const startedMs = performance.now();
 
+/** Holds the package that the tests start, and Vitest's report. */
+const directory = mkdtempSync(join(tmpdir(), 'tutti-test-'));
+process.on('exit', () => rmSync(directory, { recursive: true, force: true }));
+
 const bin = (name: string): string => join('node_modules', '.bin', name);
 type Check = readonly [name: string, ...command: string[]];
 const quickChecks: readonly Check[] = [
   // Otherwise the first dozen nodes that the tests start would each compile all their modules, and take twice as long.
   ['compiled code', join('node', 'bin', 'tutti'), 'precompile'],
+  ['bundle', ...layOutPackage(directory)],
   ['format', bin('oxfmt'), '--check'],
 ];
 /** Together, these take minutes of a slow core. */
@@ -93,30 +99,26 @@ async function prepare(): Promise<void> {
 }
 
 async function test(): Promise<void> {
-  const reportDirectory = mkdtempSync(join(tmpdir(), 'tutti-test-'));
-  try {
-    const reportFile = join(reportDirectory, 'report.json');
-    // `minimal` shows only the tests that fail, with what they have logged.
-    const progress = all ? ['default'] : ['minimal', './scripts/lib/progress-reporter.ts'];
-    const reporters = [...progress, 'json', './scripts/lib/failure-reporter.ts'].map((name) => `--reporter=${name}`);
-    const vitest = ['node_modules/vitest/vitest.mjs', 'run', ...reporters, ...(hasAllSuites ? paths : filesOf(suites))];
-    const exitCode = await run([...fairToGenerators, process.execPath, ...vitest, `--outputFile.json=${reportFile}`], {
-      TUTTI_TEST_DEPTH: depth,
-    });
-    const report = JSON.parse(readFileSync(reportFile, 'utf8')) as TestReport;
-    slowest.push(...slowestOf(report));
-    if (recordsDurations) recordDurations(depth, durationsOf(report));
-    tally.passed += report.numPassedTests;
-    tally.failed += report.numFailedTests;
-    skipped.push(...skippedOf(report, skippedTags[depth]));
-    tally.long = report.numPendingTests - skipped.length;
-    failures.push(...failuresOf(report));
-    // A test file that does not load has no failed test in it. Only the exit code shows that.
-    if (exitCode !== 0 && report.numFailedTests === 0) tally.failed++;
-    if (report.numTotalTests === 0) tally.failed++;
-  } finally {
-    rmSync(reportDirectory, { recursive: true, force: true });
-  }
+  const reportFile = join(directory, 'report.json');
+  // `minimal` shows only the tests that fail, with what they have logged.
+  const progress = all ? ['default'] : ['minimal', './scripts/lib/progress-reporter.ts'];
+  const reporters = [...progress, 'json', './scripts/lib/failure-reporter.ts'].map((name) => `--reporter=${name}`);
+  const vitest = ['node_modules/vitest/vitest.mjs', 'run', ...reporters, ...(hasAllSuites ? paths : filesOf(suites))];
+  const exitCode = await run([...fairToGenerators, process.execPath, ...vitest, `--outputFile.json=${reportFile}`], {
+    TUTTI_TEST_DEPTH: depth,
+    TUTTI_TEST_PACKAGE: directory,
+  });
+  const report = JSON.parse(readFileSync(reportFile, 'utf8')) as TestReport;
+  slowest.push(...slowestOf(report));
+  if (recordsDurations) recordDurations(depth, durationsOf(report));
+  tally.passed += report.numPassedTests;
+  tally.failed += report.numFailedTests;
+  skipped.push(...skippedOf(report, skippedTags[depth]));
+  tally.long = report.numPendingTests - skipped.length;
+  failures.push(...failuresOf(report));
+  // A test file that does not load has no failed test in it. Only the exit code shows that.
+  if (exitCode !== 0 && report.numFailedTests === 0) tally.failed++;
+  if (report.numTotalTests === 0) tally.failed++;
 }
 
 /** Runs a command, and collects its output. */

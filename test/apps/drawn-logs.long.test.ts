@@ -1,7 +1,6 @@
 // Sends known requests through real servers with drawn formats, prefixes and sources, and imports their logs. Each plan
 // has exactly those requests, or the import says what it is unsure of, or refuses; its advice must then give them.
 import { readFileSync, writeFileSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { parse } from 'csv-parse/sync';
 import { expect, it, type TestContext } from 'vitest';
 import { expectCompleted } from '../e2e/support/completed-run.ts';
@@ -11,6 +10,7 @@ import { availableOrSkip } from '../support/available.ts';
 import { byDepth } from '../support/depth.ts';
 import { Sandbox } from './support/application.ts';
 import { findServers, linesOf, programs, send, type Server, startServer } from './support/logging-servers.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 const sites = ['one server', 'replicas', 'services', 'proxy', 'ingress', 'hosts'] as const;
 const firstSeed = Number(process.env.TUTTI_TEST_SEED ?? byDepth({ all: 0, soak: Date.now() % 1_000_000 }));
@@ -97,7 +97,7 @@ async function openSandbox(context: TestContext): Promise<Sandbox> {
 /** Returns the sorted rows of the plan, or null if the import has refused the log. */
 async function importFrom(sandbox: Sandbox, words: string): Promise<{ rows: string[] | null; said: string }> {
   const command = `cd "$1" && "$0" import ${words} --base-url http://localhost:9 --out plan.yaml --force`;
-  const { code, stderr: said } = await run('sh', ['-c', command, resolve('node/bin/tutti'), sandbox.folder]);
+  const { code, stderr: said } = await run('sh', ['-c', command, tuttiPath, sandbox.folder]);
   expect([0, 104], said).toContain(code);
   expect(said).not.toMatch(personal);
   if (code !== 0) return { rows: null, said };

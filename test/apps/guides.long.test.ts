@@ -18,6 +18,7 @@ import { account, Sandbox } from './support/application.ts';
 import { record } from './support/describe-import.ts';
 import { copyWithPackages } from './support/install.ts';
 import { servePrometheus } from './support/prometheus.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 // Follows two guides and each recipe as the pages have them, and judges them by what the target saw.
 
@@ -124,7 +125,7 @@ it("target-metrics.md reports the shop's metrics, and a plan that polls them sti
   const [shop, prometheus, reader] = [await sandboxForTest(), await sandboxForTest(), await sandboxForTest()];
   const [ports, address] = [{ 18080: shop.port, 9090: prometheus.port }, `127.0.0.1:${prometheus.port}`];
   const guide = readGuide('target-metrics.md');
-  shop.serve('shop', ['node/bin/tutti', 'example', 'shop', `--port=${shop.port}`]);
+  shop.serve('shop', [tuttiPath, 'example', 'shop', `--port=${shop.port}`]);
   const config = blocksOf(guide).find(({ file }) => file === 'prometheus.yml')!;
   servePrometheus(program, prometheus, withPorts(config.text, ports));
   await prometheus.until('the first scrape', async () => (await askPrometheus(address, 'up', ''))[0] === 1);

@@ -2,12 +2,13 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { TestCluster } from './support/cluster.ts';
 import { Started } from './support/started.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 /** Runs the scripts of examples/pipelines against a cluster, passes a secret, and cancels them as the CI systems do. */
 
@@ -54,7 +55,7 @@ async function startJob(script: string, planText: string): Promise<{ readonly jo
   writeFileSync(join(cwd, 'plan.yaml'), planText);
   bodies.length = 0;
   const variables = [
-    `PATH=${resolve('node/bin')}:${process.env.PATH ?? ''}`,
+    `PATH=${dirname(tuttiPath)}:${process.env.PATH ?? ''}`,
     `TUTTI_NODES=${cluster.members.map(({ api }) => api).join(',')}`,
     `PHRASE=${secret}`,
     'PLAN=plan.yaml',

@@ -9,6 +9,7 @@ import { freePorts } from '../support/ports.ts';
 import { TestCluster } from './support/cluster.ts';
 import { planFile, smallPlan } from './support/plan-file.ts';
 import { Started } from './support/started.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 /** Which rates hold depends on the machine, so the simulated tests judge that. */
 
@@ -33,17 +34,7 @@ async function startSearch(status: number, options: readonly string[]): Promise<
   });
   onTestFinished(close);
   const plan = [planFile(directory, smallPlan), '--base-url', url];
-  const command = new Started([
-    'node/bin/tutti',
-    'capacity',
-    ...plan,
-    '--min',
-    '4',
-    '--max',
-    '8',
-    '--json',
-    ...options,
-  ]);
+  const command = new Started([tuttiPath, 'capacity', ...plan, '--min', '4', '--max', '8', '--json', ...options]);
   onTestFinished(() => command.killGroup());
   const ended: Search['ended'] = async () => {
     const code = await command.closed;

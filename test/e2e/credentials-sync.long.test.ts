@@ -9,6 +9,7 @@ import { FakeGoogle } from '../unit/integrations/google/storage/fake-google.ts';
 import { FakeSecrets } from '../unit/integrations/google/storage/fake-secrets.ts';
 import { TestCluster } from './support/cluster.ts';
 import { tutti } from './support/tutti.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 const waitMs = 120_000;
 const keysName = 'projects/p/secrets/a-keys';
@@ -87,7 +88,7 @@ describe('tutti credentials sync', () => {
 
   it('waits for missing credentials with --credentials-watch-secs, and ends in order', async () => {
     secrets.versions.delete(keysName);
-    const sync = ['node/bin/tutti', 'credentials', 'sync', '--credentials-watch-secs', '10'];
+    const sync = [tuttiPath, 'credentials', 'sync', '--credentials-watch-secs', '10'];
     const child = processes.start('sync', sync, environment('assume-present'));
     const log = (): string => readFileSync(join(folder, 'sync.log'), 'utf8');
     await waitFor('a line about the missing keys', waitMs, () => /has no version/.test(log()), processes.firstDead);

@@ -6,6 +6,7 @@ import type { Hit } from '../support/distance/target.ts';
 import { distantClusterForTest, type DistantCluster } from './support/distant-cluster.ts';
 import { monotonicNowMs } from './support/pause-recorder.ts';
 import { Started } from './support/started.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 /** The horizon is then 15 s ahead. */
 const wan = { timings: 'wan' };
@@ -44,7 +45,7 @@ it('a stop ends the load on three continents at once, with a leader and without'
   const file = join(cluster.directory, 'plan.yaml');
   writeFileSync(file, plan);
   const job = new Started([
-    'node/bin/tutti',
+    tuttiPath,
     'submit',
     file,
     '--wait',

@@ -6,6 +6,7 @@ import { allCommands } from '../../scripts/lib/pages/commands.ts';
 import { Processes } from '../../scripts/lib/processes.ts';
 import { freePorts } from '../support/ports.ts';
 import { blocksOf, follow, readGuide, scriptOf } from './support/reader.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 // Follows the guides as a reader does, each in an empty folder.
 
@@ -22,7 +23,7 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'tutti-guides-'));
   shop = new Processes(folder);
   const address = `127.0.0.1:${ports['18080']!}`;
-  shop.start('shop', ['node/bin/tutti', 'example', 'shop', `--port=${ports['18080']!}`]);
+  shop.start('shop', [tuttiPath, 'example', 'shop', `--port=${ports['18080']!}`]);
   await vi.waitFor(() => fetch(`http://${address}/health`), { timeout: 60_000 });
 }, 90_000);
 afterAll(async () => {

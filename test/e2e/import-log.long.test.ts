@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, watch, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
@@ -14,6 +14,7 @@ import { findDebianProgram } from '../support/find-program.ts';
 import { entry, line } from '../unit/import/logs.ts';
 import { expectCompleted } from './support/completed-run.ts';
 import { run } from './support/tutti.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 afterEach(closeAll);
 
@@ -23,7 +24,7 @@ function folderWith(files: Record<string, string | Buffer>) {
   for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content);
   return {
     folder,
-    tutti: (words: string) => run('sh', ['-c', `cd "$1" && "$0" ${words}`, resolve('node/bin/tutti'), folder]),
+    tutti: (words: string) => run('sh', ['-c', `cd "$1" && "$0" ${words}`, tuttiPath, folder]),
     contents: () =>
       Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'latin1')])),
   };
@@ -187,7 +188,7 @@ it.each([
 
 it('Ctrl-C leaves no file behind', async () => {
   const { folder } = folderWith({ 'a.log': line(0, `/${'\\xFF'.repeat(2_000)}`).repeat(2_500) });
-  const child = spawn(resolve('node/bin/tutti'), ['import', 'a.log', ...options.split(' ')], {
+  const child = spawn(tuttiPath, ['import', 'a.log', ...options.split(' ')], {
     cwd: folder,
     env: { ...process.env, TMPDIR: folder },
   });

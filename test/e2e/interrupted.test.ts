@@ -2,6 +2,7 @@ import { createServer, type Server } from 'node:http';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { Started } from './support/started.ts';
 import { variants } from '../support/depth.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 /** The progress of a run that does not end. */
 const progress = {
@@ -37,7 +38,7 @@ afterAll(() => {
 
 it.each(
   variants([
-    ['interrupted', ['node/bin/tutti'], 'SIGINT'],
+    ['interrupted', [tuttiPath], 'SIGINT'],
     ['left by npx', ['npx', '--no', 'tutti'], 'SIGTERM'],
   ] as const),
 )(

@@ -23,6 +23,7 @@ import { byDepth } from '../support/depth.ts';
 import { planFile } from './support/plan-file.ts';
 import { Started } from './support/started.ts';
 import { tutti } from './support/tutti.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 const privateBody = 'only for the terminal';
 
@@ -56,7 +57,7 @@ async function startRun(
   await once(target.listen(0, '127.0.0.1'), 'listening');
   const plan = planFile(directory, planFor((target.address() as AddressInfo).port));
   const args = ['run', plan, '--generators=1', '--metrics-addr=none', '--quiet', ...flags];
-  const command = new Started(['env', `XDG_STATE_HOME=${state}`, ...wrapper, 'node/bin/tutti', ...args]);
+  const command = new Started(['env', `XDG_STATE_HOME=${state}`, ...wrapper, tuttiPath, ...args]);
   onTestFinished(async () => {
     command.killGroup();
     await command.closed;

@@ -21,6 +21,7 @@ import { bucketStore } from './support/plan-stores.ts';
 import { askPrometheus } from './support/prometheus.ts';
 import { Started } from './support/started.ts';
 import { tutti } from './support/tutti.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'tutti-monitoring-'));
 const target = { requests: 0, setups: 0, failsScrapes: false, onRequest: (): void => {} };
@@ -137,7 +138,7 @@ it('refuses a wrong query before the setup, and `try` says so', async () => {
 it('keeps the result after Ctrl-C during the wait', async () => {
   holdAnswers();
   const started = new Started([
-    'node/bin/tutti',
+    tuttiPath,
     ...runOf(planText({ limit: 100 })).filter((each) => each !== '--json'),
     '--out',
     join(directory, 'r.json'),

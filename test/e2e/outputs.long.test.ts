@@ -25,6 +25,7 @@ import { expectCompleted } from './support/completed-run.ts';
 import { clusterForTest } from './support/for-test.ts';
 import { askPrometheus, queriesOf } from './support/prometheus.ts';
 import { tutti } from './support/tutti.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 type Row = Readonly<Record<string, string>>;
 const waitMs = 120_000;
@@ -84,7 +85,7 @@ it('Prometheus draws a slowdown by the queries of the dashboard, while the quant
   const flags = [`--config.file=${config}`, `--storage.tsdb.path=${folder}/data`, `--web.listen-address=${api}`];
   endWithUs(processes.start('prometheus', [prometheus, ...flags]));
   const run = ['run', url, '--users', '4', '--duration', '10m', '--generators', '1', '--metrics-addr', metrics];
-  endWithUs(processes.start('tutti', ['node/bin/tutti', ...run]));
+  endWithUs(processes.start('tutti', [tuttiPath, ...run]));
 
   const ask = (expr: string): Promise<readonly number[]> => askPrometheus(api, expr, '8s');
   const drawn = (expr: string, from: number, to: number): Promise<unknown> => {

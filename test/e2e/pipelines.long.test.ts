@@ -2,17 +2,18 @@ import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { delimiter, join, resolve } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { GitHub } from '../simulation/pipelines/github.ts';
 import { GitLab } from '../simulation/pipelines/gitlab.ts';
 import { type Job, type Pipeline, Repository } from '../simulation/pipelines/repository.ts';
 import { marker } from '../simulation/pipelines/service.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 /** Runs examples/pipelines with the real command, each job in a new checkout that has only what the cache restores. */
 
 const machine = {
-  PATH: `${resolve('node/bin')}${delimiter}${process.env.PATH ?? ''}`,
+  PATH: `${dirname(tuttiPath)}${delimiter}${process.env.PATH ?? ''}`,
   GENERATORS: '1',
   METRICS_ADDR: 'none',
 };

@@ -12,6 +12,7 @@ import { openServer } from '../integration/load/generator/run-iterations.ts';
 import { planWithBaseline } from './support/baseline-plan.ts';
 import { planFile } from './support/plan-file.ts';
 import { Started } from './support/started.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 describe('tutti run --open', () => {
   /** While this is a list, the target keeps its answers to itself. */
@@ -29,7 +30,7 @@ describe('tutti run --open', () => {
     await new Promise<void>((resolve) => target.listen(0, '127.0.0.1', resolve));
     targetUrl = `http://127.0.0.1:${(target.address() as AddressInfo).port}`;
     const options = ['--open', '--rate', '10', '--duration', '10m', '--generators', '1', '--metrics-addr', 'none'];
-    command = new Started(['env', 'BROWSER=none', 'node/bin/tutti', 'run', `${targetUrl}/`, ...options]);
+    command = new Started(['env', 'BROWSER=none', tuttiPath, 'run', `${targetUrl}/`, ...options]);
     await command.says('#token=');
     [, origin, token] = /live page: (\S+)\/#token=(\w+)/.exec(command.stderr)! as unknown as [string, string, string];
   });
@@ -123,7 +124,7 @@ it('compares each run from the page, and accepts only the first', { tags: 'long'
   const plan = planWithBaseline(Number(new URL(target.url).port)).replace(/metadata.*/, '');
   const options = ['--open', '--baseline', 'recent', '--accept', '--generators', '1', '--metrics-addr', 'none'];
   const environment = ['BROWSER=none', `XDG_STATE_HOME=${folder}`];
-  const command = new Started(['env', ...environment, 'node/bin/tutti', 'run', planFile(folder, plan), ...options]);
+  const command = new Started(['env', ...environment, tuttiPath, 'run', planFile(folder, plan), ...options]);
   onTestFinished(async () => {
     command.killGroup();
     await target.close();

@@ -11,6 +11,7 @@ import { expectCompleted } from './support/completed-run.ts';
 import { planFile } from './support/plan-file.ts';
 import { Started } from './support/started.ts';
 import { tutti } from './support/tutti.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'tutti-setup-'));
 let seen: string[] = [];
@@ -66,7 +67,7 @@ it('says that the teardown after a failed setup may have left something', async 
 });
 
 it('the teardown follows Ctrl-C', async () => {
-  const started = new Started(['node/bin/tutti', ...command(100_000, '--var', 'tenant=a', '--rate', '5')]);
+  const started = new Started([tuttiPath, ...command(100_000, '--var', 'tenant=a', '--rate', '5')]);
   onTestFinished(() => started.killGroup());
   while (seen.length < 2) await once(server, 'request');
   started.signalGroup('SIGINT');

@@ -28,6 +28,7 @@ import {
   tabTo,
   timeout,
 } from './support/live-page.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 const shortPlan = (url: string): string => `version: '1.0'
 config: { baseUrl: '${url}', duration: 1s }
@@ -41,7 +42,7 @@ async function runWithPage(context: TestContext, plan: string, files: Record<str
   for (const [name, text] of Object.entries({ 'plan.yaml': plan, ...files }))
     writeFileSync(join(directory, name), text);
   const flags = ['--open', '--metrics-addr', 'none'];
-  const child = spawn('node/bin/tutti', ['run', join(directory, 'plan.yaml'), ...flags], {
+  const child = spawn(tuttiPath, ['run', join(directory, 'plan.yaml'), ...flags], {
     stdio: ['ignore', 'ignore', 'pipe'],
     env: { ...withoutSettings(process.env), BROWSER: 'none', XDG_STATE_HOME: directory },
   });

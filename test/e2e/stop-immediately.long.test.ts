@@ -3,20 +3,13 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { Started } from './support/started.ts';
+import { tuttiPath } from '../support/tutti-path.ts';
 
 it('a repeated Ctrl-C ends tutti run without a result, and both the prompt and the last line say so', async () => {
   const target = createServer();
   await once(target.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(target.address() as AddressInfo).port}/`;
-  const command = new Started([
-    'node/bin/tutti',
-    'run',
-    url,
-    '--duration',
-    '5m',
-    '--generators=1',
-    '--metrics-addr=none',
-  ]);
+  const command = new Started([tuttiPath, 'run', url, '--duration', '5m', '--generators=1', '--metrics-addr=none']);
   onTestFinished(() => {
     command.killGroup();
     target.close().closeAllConnections();

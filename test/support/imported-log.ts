@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseDocument } from 'yaml';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
-import { run } from '../e2e/support/tutti.ts';
+import { tutti } from '../e2e/support/tutti.ts';
 import { planLimits } from '../../node/src/load/plan/limits.ts';
 
 export interface ImportedLog {
@@ -31,7 +31,6 @@ interface Options {
 
 /** The number of lines in each second, over and over. */
 const linesPerSecond = [20, 0, 70];
-const program = join(import.meta.dirname, '../../node/bin/tutti');
 
 /** Writes an access log with bursts, imports it with the real command, and gives the plan a name. */
 export async function importLog({
@@ -51,7 +50,7 @@ export async function importLog({
   );
   const [logFile, planFile] = [join(folder, `${name}.log`), join(folder, `${name}.yaml`)];
   writeFileSync(logFile, lines.join(''));
-  const { code, stdout, stderr } = await run(program, ['import', logFile, '--base-url', baseUrl, '--out', planFile]);
+  const { code, stdout, stderr } = await tutti(['import', logFile, '--base-url', baseUrl, '--out', planFile]);
   assert.equal(code, 0, stderr);
   const plan = parseDocument(readFileSync(planFile, 'utf8'));
   plan.setIn(['metadata', 'name'], name);

@@ -1,11 +1,12 @@
 import type { Page } from 'playwright-core';
 import { account, type Counts, pause, type Sandbox } from './application.ts';
 import { pythonFor } from './install.ts';
+import { tuttiPath } from '../../support/tutti-path.ts';
 
 /** Starts Django's admin, and returns the function that counts its work. @throws Unavailable */
 export async function startDjango(
   sandbox: Sandbox,
-  { installsItself = false, tutti = 'node/bin/tutti' } = {},
+  { installsItself = false, tutti = tuttiPath } = {},
 ): Promise<() => Counts> {
   sandbox.serve('django', [tutti, 'example', 'django', `--port=${sandbox.port}`], {
     DJANGO_PYTHON: installsItself ? '' : await pythonFor('django', 'examples'),

@@ -9,6 +9,7 @@ import { Processes } from '../../../scripts/lib/processes.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import { endWithUs } from '../../support/end-with-us.ts';
 import { freePorts } from '../../support/ports.ts';
+import { tuttiPath } from '../../support/tutti-path.ts';
 
 /** Far longer than anything here takes, even on a busy machine. Each wait says what did not happen. */
 const waitMs = 120_000;
@@ -95,7 +96,7 @@ export class TestCluster {
     id: string,
     flags: Readonly<Record<string, string>> = {},
     environment: Record<string, string> = {},
-    program = 'node/bin/tutti',
+    program = tuttiPath,
   ): void {
     const { raft, api, machine } = this.member(id);
     const list = this.members.map((member) => `${member.id}=${member.raft}`).join(',');

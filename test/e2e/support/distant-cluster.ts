@@ -7,6 +7,7 @@ import { type CountingTarget, startTarget } from '../../support/distance/target.
 import { freePorts } from '../../support/ports.ts';
 import { TestCluster } from './cluster.ts';
 import { type Ended, run } from './tutti.ts';
+import { tuttiPath } from '../../support/tutti-path.ts';
 
 export interface Layout {
   readonly roundTrips?: RoundTrips;
@@ -63,7 +64,7 @@ export async function prepareDistantCluster({
     urlOf: (id) => `http://${cluster.member(id).api.replace('127.0.0.1', network.address(nodes[id]!))}`,
     tuttiIn(region, args) {
       const [program, ...rest] = network.in(region);
-      return run(program, [...rest, 'node/bin/tutti', ...args], trust);
+      return run(program, [...rest, tuttiPath, ...args], trust);
     },
     async stop() {
       await Promise.all([cluster.stop(), target.stop()]);

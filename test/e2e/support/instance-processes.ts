@@ -4,6 +4,7 @@ import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import { Processes } from '../../../scripts/lib/processes.ts';
 import type { FakeGoogleCloud, FakeMachine } from '../../support/cloud/fake-google-cloud.ts';
 import { endWithUs } from '../../support/end-with-us.ts';
+import { tuttiPath } from '../../support/tutti-path.ts';
 
 /**
  * Runs the node of each fake instance as a process on this machine, at the instance's own loopback address. Like the unit in
@@ -49,7 +50,7 @@ export class InstanceProcesses {
       CLUSTER_DATA_DIR: join(this.#directory, machine.name, 'data'),
       GENERATORS: '1',
     };
-    const child = endWithUs(this.#processes.start(machine.name, ['node/bin/tutti', 'node'], environment));
+    const child = endWithUs(this.#processes.start(machine.name, [tuttiPath, 'node'], environment));
     child.once('exit', (code) => {
       if (code === exitCodes.restart) this.#start(machine);
       else machine.status = 'TERMINATED';

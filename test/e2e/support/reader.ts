@@ -1,11 +1,12 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { delimiter, join, resolve } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import { withoutSettings } from '../../../scripts/lib/processes.ts';
 import { expectSentAsPlanned } from '../../support/sent-warnings.ts';
+import { tuttiPath } from '../../support/tutti-path.ts';
 
 export const readGuide = (guide: string): string => readFileSync(join('docs/guides', guide), 'utf8');
 
@@ -55,7 +56,7 @@ trap 'judge $? "$BASH_COMMAND"' ERR
 export async function follow(script: string, cwd: string, environment: Record<string, string> = {}): Promise<string> {
   const env = {
     ...withoutSettings(process.env),
-    PATH: `${resolve('node/bin')}${delimiter}${process.env.PATH ?? ''}`,
+    PATH: `${dirname(tuttiPath)}${delimiter}${process.env.PATH ?? ''}`,
     XDG_STATE_HOME: cwd,
     GENERATORS: '1',
     METRICS_ADDR: 'none',

@@ -1,13 +1,14 @@
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join, resolve } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { TestContext } from 'vitest';
 import { withoutSettings } from '../../../scripts/lib/processes.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import { availableOrSkip } from '../../support/available.ts';
 import { findDebianProgram } from '../../support/find-program.ts';
+import { tuttiPath } from '../../support/tutti-path.ts';
 
 const waitMs = 120_000;
 export const prompt = 'ready>';
@@ -87,7 +88,7 @@ export class Terminal {
       LC_ALL: 'C.UTF-8',
       XDG_CONFIG_HOME: this.directory,
       XDG_DATA_HOME: this.directory,
-      PATH: `${resolve('node/bin')}${delimiter}${process.env.PATH ?? ''}`,
+      PATH: `${dirname(tuttiPath)}${delimiter}${process.env.PATH ?? ''}`,
     };
     const server = ['-u', '-f', '/dev/null', '-S', join(this.directory, '.socket')];
     return (await promisify(execFile)(this.#tmux, [...server, ...args], { env })).stdout;

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { withoutSettings } from '../../../scripts/lib/processes.ts';
+import { tuttiPath } from '../../support/tutti-path.ts';
 
 export interface Ended {
   readonly code: number | null;
@@ -10,7 +11,7 @@ export interface Ended {
 
 /** Runs a command of tutti to its end. */
 export const tutti = (args: readonly string[], environment: Record<string, string> = {}): Promise<Ended> =>
-  run('node/bin/tutti', args, environment);
+  run(tuttiPath, args, environment);
 
 export async function run(
   command: string,

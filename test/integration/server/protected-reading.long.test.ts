@@ -19,6 +19,7 @@ import { browserTimeoutMs, startBrowser } from '../../support/browser.ts';
 import { endWithUs } from '../../support/end-with-us.ts';
 import { freePorts } from '../../support/ports.ts';
 import { LocalNodes } from './local-nodes.ts';
+import { tuttiPath } from '../../support/tutti-path.ts';
 
 const token = 'correct-horse-battery';
 const timeout = 600_000;
@@ -139,7 +140,7 @@ it(
       stderr: expect.stringContaining('set API_AUTH_TOKEN') as string,
     });
     const env = { ...withoutSettings(process.env), ...asked, API_AUTH_TOKEN: token };
-    const child = spawn('node/bin/tutti', args, { env, stdio: 'ignore' });
+    const child = spawn(tuttiPath, args, { env, stdio: 'ignore' });
     endWithUs(child);
     const ended = once(child, 'exit');
     context.onTestFinished(() => ended.then(() => undefined), timeout);
