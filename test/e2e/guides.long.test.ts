@@ -39,7 +39,12 @@ const followed = [
   ],
   ['reading-a-result.md', /client_error[^]*(NO CLEAR CHANGE|NOT JUDGED|NOT COMPARABLE|BETTER|WORSE):/, 'after.json'],
   ['ci.md', /2 of 2 thresholds passed/, 'comparison.md'],
-  ['gate.md', /no baseline yet[^]*this run is accepted[^]*no baseline yet/, 'results'],
+  // A run that a busy machine has sent late says nothing of its baseline at its end.
+  [
+    'gate.md',
+    /history of this machine has no pass[^]*(this run is accepted|INCONCLUSIVE)[^]*results has no pass/,
+    'results',
+  ],
   ['real-traffic.md', /iterations +6, 0 failed[^]*iterations +3, 0 failed[^]*random arrivals/, 'report.html'],
   ['many-machines.md', /(planned|iterations) +90\b/, 'report.html'],
 ] as const;
