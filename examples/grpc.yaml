@@ -43,4 +43,3 @@ scenarios:
 
 thresholds:
   - { metric: responseTime, status: OK, expect: p95 < 50ms }
-  - { metric: failedRequests, expect: share < 1% }

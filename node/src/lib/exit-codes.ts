@@ -27,7 +27,7 @@ export const exitCodeMeanings: Readonly<Record<ExitCode, string>> = {
   0: 'the load was sent as planned, or lacks no more than `allowLost` permits, no threshold failed, and no more requests failed than the plan or the default allows',
   1: 'tutti could not do what you asked, or a step failed in the teardown, `tutti try` or `tutti import --replay`; the message says why',
   99: 'a threshold failed, too many requests failed, or a step may have got the wrong page',
-  104: 'the plan or a setting is invalid, or a port or folder that it names cannot be used; no load was sent',
+  104: 'the plan or a setting is invalid, a port or folder that it names cannot be used, or the run cannot be compared with its baseline; no load was sent',
   105: 'the run was stopped by a user or a signal',
   119: 'a node of a stack shut down because it was idle for `idleMinutes`; its machine powers off',
   120: 'the load was not sent as planned, because the target or the generators could not keep up; the report says which',

@@ -10,7 +10,7 @@ const comments: readonly (readonly [parent: readonly (string | number)[], key: s
   [['load'], 'iterations', 'The load ends after this many iterations.'],
   [[], 'scenarios', 'An iteration runs the steps of one scenario in order. Add your next request as another step.'],
   [step, 'grpc', 'Without `proto: FILE`, tutti asks the server for the definitions (reflection).'],
-  [[], 'thresholds', 'The run fails unless all of these hold. Example: { metric: responseTime, expect: p95 < 500ms }'],
+  [[], 'thresholds', 'The run fails unless all of these hold.'],
 ];
 
 /** Writes the plan of `tutti init` as YAML. `commands` run it, and `schema` is where editors find its JSON Schema. */
@@ -37,5 +37,9 @@ export function commentedPlan(plan: object, commands: readonly string[], schema:
   ]
     .map((line) => ` ${visibleText(line)}`)
     .join('\n');
+  if (document.get('thresholds') === undefined)
+    document.comment =
+      ' The run fails if over 1 % of its requests fail. To fail a slow run too, add:\n' +
+      ' thresholds: [{ metric: responseTime, expect: p95 < 500ms }]';
   return document.toString({ lineWidth: 0, doubleQuotedAsJSON: true });
 }

@@ -22,7 +22,6 @@ export interface InitOptions extends PlanOverrides, RequestOptions {
 }
 
 const sampleUrl = 'http://localhost:3000/';
-const defaultThresholds = [{ metric: 'failedRequests', expect: 'share < 1%' }];
 
 /** Runs `tutti init`. Rejects as `planForUrl` does, with SETTINGS_INVALID if the file exists, or with OUTPUT_FAILED. */
 export async function init(url: string | undefined, { out, ...options }: InitOptions): Promise<void> {
@@ -33,7 +32,7 @@ export async function init(url: string | undefined, { out, ...options }: InitOpt
   const saving = { folder: dirname(out), exported: exportedCredentials() };
   const written = options.fromEnv
     ? await planFromEnv(process.env, options, saving)
-    : await planForUrl(url ?? sampleUrl, { threshold: defaultThresholds, ...options }, saving);
+    : await planForUrl(url ?? sampleUrl, options, saving);
   const { plan } = await checkUrlPlan(written, {});
   const variables = envNamesIn(plan);
   const file = out === '-' ? 'PLAN' : asArgument(out);

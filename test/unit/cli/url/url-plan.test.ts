@@ -190,3 +190,13 @@ it.each([
     body,
   });
 });
+
+it('init writes no limit on failures, which would replace the default for each step', async () => {
+  vi.spyOn(console, 'error').mockReturnValue();
+  const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  onTestFinished(() => void vi.restoreAllMocks());
+  await init('http://shop.example/', { ...optionsOf([]), out: '-' });
+  const text = String(write.mock.calls[0]![0]);
+  expect(text).not.toContain('failedRequests');
+  expect(planOf(text.replace('# thresholds:', 'thresholds:')).thresholds).toMatchObject([{ metric: 'responseTime' }]);
+});
