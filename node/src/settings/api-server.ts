@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { oneOf, serviceAddress, setting, type Setting, text, toggle, wholeNumber, optional } from './fields.ts';
+import { oneOf, serviceAddress, setting, type Setting, text, wholeNumber, optional } from './fields.ts';
 
 const forDocker = 'For API_SERVER_PROVIDER=docker.';
 const forGce = 'For API_SERVER_PROVIDER=gce.';
@@ -38,13 +38,6 @@ export const apiServerSettings = {
     'How the nodes are run. process: as processes on this machine. docker: as containers; run the api-server in a container too. gce: as instances of Google Compute Engine; run the api-server in their network.',
     'provider',
   ),
-  trustNetwork: {
-    ...toggle(
-      'TUTTI_TRUST_NETWORK',
-      `Let the nodes send the API token to the api-server over plain HTTP, because nobody else can read their network. ${forGce} Commands such as \`tutti submit\` take the same flag.`,
-    ),
-    flag: 'trust-network',
-  },
   hostsClusterName: setting(
     'API_SERVER_CLUSTER_NAME',
     text

@@ -75,6 +75,13 @@ export const discoverySettings = {
     'none (required when DISCOVERY_MODE is api-server)',
     'The address of `tutti api-server`, which says how many nodes there should be. For DISCOVERY_MODE=api-server.',
   ),
+  trustNetwork: {
+    ...toggle(
+      'TUTTI_TRUST_NETWORK',
+      'Let a node send the API token to the api-server over plain HTTP, because nobody else can read their network. The api-server passes this on to its nodes. Commands such as `tutti submit` take the same flag.',
+    ),
+    flag: 'trust-network',
+  },
   hostName: setting(
     'HOST_NAME',
     text.nullable().default(null),

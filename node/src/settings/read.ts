@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatAddress, isWildcard } from '../lib/net/address.ts';
+import { clearTextProblem } from '../lib/net/bearer-token.ts';
 import { isLoopback } from '../lib/net/loopback.ts';
 import { decodeLoosely } from '../lib/text/decode-text.ts';
 import { nearest } from '../lib/text/nearest.ts';
@@ -208,12 +209,21 @@ function gcsProblems(read: Settings, environment: Environment): readonly Setting
   ];
 }
 
+function apiServerProblems(read: Settings): readonly SettingProblem[] {
+  const { apiAuthToken, apiServerBaseUrl, trustNetwork } = read;
+  if (apiServerBaseUrl === null)
+    return required(read, ' when DISCOVERY_MODE is api-server: the address of `tutti api-server`', {
+      apiServerBaseUrl: 'http://127.0.0.1:7070',
+    });
+  if (apiAuthToken === null) return [];
+  const remedy = 'Let the api-server serve HTTPS with API_TLS_CERT_FILE and API_TLS_KEY_FILE';
+  const problem = clearTextProblem('the API token', apiServerBaseUrl, trustNetwork, remedy);
+  return problem === null ? [] : [`API_SERVER_BASE_URL: ${problem}`];
+}
+
 /** The settings that each DISCOVERY_MODE needs, and those that contradict each other. */
 const problemsOf: Readonly<Record<Settings['discoveryMode'], (read: Settings) => readonly SettingProblem[]>> = {
-  'api-server': (read) =>
-    required(read, ' when DISCOVERY_MODE is api-server: the address of `tutti api-server`', {
-      apiServerBaseUrl: 'http://127.0.0.1:7070',
-    }),
+  'api-server': apiServerProblems,
   consul: foundersProblems,
   gcs: (read) => [
     ...required(read, ' when DISCOVERY_MODE is gcs: the bucket through which the nodes find each other', {

@@ -24,7 +24,8 @@ const introductions: Readonly<Partial<Record<string, string>>> = {
   'Reaching Consul and Cloud Storage': 'tutti reads the Consul variables only if it uses Consul.',
   'Keys from Secret Manager':
     'These settings belong to `tutti credentials sync`. The endpoint also applies to `CLUSTER_SETTINGS_FROM`.',
-  'Self-healing clusters': 'Except for `API_SERVER_BASE_URL`, these settings belong to `tutti api-server`.',
+  'Self-healing clusters':
+    'Except for `API_SERVER_BASE_URL` and `TUTTI_TRUST_NETWORK`, these settings belong to `tutti api-server`.',
 };
 
 /** Returns the page of settings, made from their table. Throws if one belongs to no topic. */

@@ -139,3 +139,13 @@ it('suggests an elastic list with ids, without which a voter would add itself as
   expect(problemsOf({ ...elastic, CLUSTER_BIND_ADDR: '0.0.0.0:7000' })).toContain('ID1=HOST1:7000,ID2=HOST2:7000');
   expect(problemsOf({ ...elastic, CLUSTER_BIND_ADDR: '127.0.0.1:7000' })).toContain('a=127.0.0.1:7000');
 });
+
+it('a node sends its token to the api-server only over HTTPS, loopback or a trusted network', () => {
+  const node = { ...api, DISCOVERY_MODE: 'api-server', API_AUTH_TOKEN: 'correct-horse-battery' };
+  const remote = { ...node, API_SERVER_BASE_URL: 'http://api-server.example:7070' };
+  expect(problemsOf(remote)).toMatch(/API_SERVER_BASE_URL: .*unencrypted.*API_TLS_CERT_FILE.*TUTTI_TRUST_NETWORK=true/);
+  expect(warningsOf({ ...remote, TUTTI_TRUST_NETWORK: 'true' })).toEqual([]);
+  expect(warningsOf({ ...remote, API_AUTH_TOKEN: '' })).toEqual([]);
+  for (const url of ['https://api-server.example:7070', 'http://127.0.0.1:7070'])
+    expect(warningsOf({ ...node, API_SERVER_BASE_URL: url })).toEqual([]);
+});

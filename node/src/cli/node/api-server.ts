@@ -5,7 +5,7 @@ import { settings, type SettingName } from '../../settings/schema.ts';
 import { fail } from '../output.ts';
 import { addFlags, flagsOf } from './setting-flags.ts';
 
-const shared: readonly SettingName[] = ['apiAuthTokenFile', 'insecure', 'logFormat', 'logLevel'];
+const shared: readonly SettingName[] = ['apiAuthTokenFile', 'trustNetwork', 'insecure', 'logFormat', 'logLevel'];
 
 /** Adds `tutti api-server`, which runs the nodes of a cluster and replaces those that fail. */
 export function addApiServerCommand(program: Command): void {

@@ -21,24 +21,31 @@ export interface ApiCredentials {
   readonly trustsNetwork?: boolean;
 }
 
-/** Throws SETTINGS_INVALID if the token would cross an untrusted network in plain HTTP on its way to this URL. */
-export function refuseTokenInClear(
-  url: string,
-  { token, trustsNetwork = false }: ApiCredentials,
-  remedy = 'Use HTTPS or a tunnel such as ssh -L',
-): void {
-  if (token === null || trustsNetwork) return;
+/** Returns why a secret must not be sent to this URL, or null if it would not cross an untrusted network in plain HTTP. */
+export function clearTextProblem(secret: string, url: string, trustsNetwork: boolean, remedy: string): string | null {
+  if (trustsNetwork) return null;
   const { protocol, hostname, origin } = new URL(url);
-  if (protocol === 'https:' || isLoopback(hostname)) return;
-  throw new TuttiError(
-    'SETTINGS_INVALID',
-    `the API token would cross the network to ${origin} unencrypted. ${remedy}. ` +
-      'If nobody else can read this network, pass --trust-network or set TUTTI_TRUST_NETWORK=true',
+  if (protocol === 'https:' || isLoopback(hostname)) return null;
+  return (
+    `${secret} would cross the network to ${origin} unencrypted. ${remedy}. ` +
+    'If nobody else can read this network, pass --trust-network or set TUTTI_TRUST_NETWORK=true'
   );
 }
 
-/** Returns the headers that send the token, if any, to these URLs. Throws as `refuseTokenInClear` does. */
-export function authorizationFor(urls: readonly string[], credentials: ApiCredentials): Record<string, string> {
-  for (const url of urls) refuseTokenInClear(url, credentials);
-  return credentials.token === null ? {} : { authorization: `Bearer ${credentials.token}` };
+/** Throws SETTINGS_INVALID if a command would send a secret to one of these URLs in clear text. */
+export function refuseClearText(secret: string, urls: readonly string[], trustsNetwork = false): void {
+  for (const url of urls) {
+    const problem = clearTextProblem(secret, url, trustsNetwork, 'Use HTTPS or a tunnel such as ssh -L');
+    if (problem !== null) throw new TuttiError('SETTINGS_INVALID', problem);
+  }
+}
+
+/** Returns the headers that send the token, if any, to these URLs. Throws as `refuseClearText` does. */
+export function authorizationFor(
+  urls: readonly string[],
+  { token, trustsNetwork }: ApiCredentials,
+): Record<string, string> {
+  if (token === null) return {};
+  refuseClearText('the API token', urls, trustsNetwork);
+  return { authorization: `Bearer ${token}` };
 }

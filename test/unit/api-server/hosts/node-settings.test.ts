@@ -6,6 +6,7 @@ it('nodes on other machines get settings, but no paths of this machine and no se
     CLUSTER_REGION: 'eu',
     GENERATORS: '2',
     API_AUTH_TOKEN_FILE: '/run/secrets/token',
+    TUTTI_TRUST_NETWORK: 'true',
     CONSUL_HTTP_TOKEN: 'x',
     OTEL_EXPORTER_OTLP_ENDPOINT: 'http://collector:4318',
     GOOGLE_APPLICATION_CREDENTIALS: '/key',

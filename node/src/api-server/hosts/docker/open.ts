@@ -52,7 +52,8 @@ async function templateOf(
     labels: dockerLabels,
     mounts: own?.mounts ?? [],
     extraHosts: own?.extraHosts ?? [],
-    environment,
+    // What a node sends to this container by its name stays on the engine's machine.
+    environment: apiServerBaseUrl === null ? { ...environment, TUTTI_TRUST_NETWORK: 'true' } : environment,
     apiScheme,
     isInside: own !== null,
     baseUrl: apiServerBaseUrl ?? baseUrlOf(own, apiScheme, apiServerAddress.port),

@@ -9,7 +9,6 @@ import { secretManagerAccess } from '../../../integrations/google/secrets/secret
 import { shareSecret } from '../../../integrations/google/secrets/share-secret.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { formatAddress } from '../../../lib/net/address.ts';
-import { refuseTokenInClear } from '../../../lib/net/bearer-token.ts';
 import { isLoopback } from '../../../lib/net/loopback.ts';
 import { reachableAddress } from '../../../server/discovery/own-address.ts';
 import type { Settings } from '../../../settings/schema.ts';
@@ -52,8 +51,6 @@ async function open({ apiScheme, check, environment, settings }: PlatformOptions
     throw new Error('set API_SERVER_GCE_PROJECT, API_SERVER_GCE_ZONE and API_SERVER_GCE_TEMPLATE');
   const endpoint = new URL(gceEndpoint ?? publicEndpoint);
   const baseUrl = settings.apiServerBaseUrl ?? `${apiScheme}://${await ownAddress(settings, endpoint)}`;
-  const tokenUse = { token: settings.apiAuthToken, trustsNetwork: settings.trustNetwork };
-  refuseTokenInClear(baseUrl, tokenUse, 'Serve HTTPS with API_TLS_CERT_FILE and API_TLS_KEY_FILE');
   const all = withSecrets(environment, settings);
   check(instanceEnvironment({ baseUrl, environment: all }, { id: 'node-1', founds: true }));
   const { shown, secretJson } = splitSecrets(all);

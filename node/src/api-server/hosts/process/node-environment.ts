@@ -25,6 +25,8 @@ export function nodeEnvironment(
     ...oneMachineDefaults,
     ...given,
     ...joiningSettings({ id: host.id, name: address, baseUrl, founds }),
+    // The api-server runs on this machine, whichever of its addresses it listens on.
+    TUTTI_TRUST_NETWORK: 'true',
     CLUSTER_BIND_ADDR: address,
     CLUSTER_HEALTH_ADDR: `127.0.0.1:${host.apiPort}`,
     CLUSTER_DATA_DIR: join(directory, 'data'),

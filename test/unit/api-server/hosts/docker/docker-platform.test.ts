@@ -45,6 +45,17 @@ const open = (
   });
 
 describe('nodes in containers', () => {
+  it('send the token in plain HTTP to the container of the api-server, and elsewhere only on a trusted network', async () => {
+    addOwn();
+    const token = { API_AUTH_TOKEN: 'correct-horse-battery' };
+    const { platform } = await open({}, token);
+    await platform.start(await platform.create(1, true));
+    expect(engine.created[0]!.Env).toContain('TUTTI_TRUST_NETWORK=true');
+    const elsewhere = { API_SERVER_BASE_URL: 'http://api-server.example:7070' };
+    await expect(open(elsewhere, token)).rejects.toThrow(/unencrypted.*--trust-network/);
+    await expect(open(elsewhere, { ...token, TUTTI_TRUST_NETWORK: 'true' })).resolves.toBeDefined();
+  });
+
   it('take over image, network and read-only files of the api-server, but not the socket of the engine', async () => {
     addOwn();
     const { baseUrl, platform } = await open();

@@ -21,7 +21,6 @@ const settings = {
   API_SERVER_GCE_ZONE: 'z',
   API_SERVER_GCE_TEMPLATE: 'node',
   API_AUTH_TOKEN: token,
-  TUTTI_TRUST_NETWORK: 'true',
 };
 let google: FakeGoogleCloud;
 
@@ -48,6 +47,7 @@ function open(
       CLUSTER_REGION: 'eu',
       CLUSTER_SECRET: 'a secret of 16 characters',
       GOOGLE_APPLICATION_CREDENTIALS: '/key',
+      TUTTI_TRUST_NETWORK: 'true',
       ...forNodes,
     },
     check: checkNodes,
@@ -82,6 +82,7 @@ describe('nodes on instances of Compute Engine', () => {
       'CLUSTER_REGION=eu',
       `CLUSTER_SETTINGS_FROM=${secret}/versions/1`,
       'DISCOVERY_MODE=api-server',
+      'TUTTI_TRUST_NETWORK=true',
     ]);
     const { lastStartTimestamp } = google.machines[0]!;
     expect(await platform.list()).toEqual([
@@ -113,6 +114,15 @@ describe('nodes on instances of Compute Engine', () => {
     await platform.start('tutti-node-1');
     const changes = google.asked.flatMap((what) => /^POST .*instances\/(.+)$/.exec(what)?.[1] ?? []);
     expect(changes).toEqual(['setMetadata', 'start', 'resume'].map((verb) => `tutti-node-1/${verb}`));
+  });
+
+  it('of an earlier release learn at their next start that the network is trusted', async () => {
+    const platform = await opened();
+    await platform.create(1, false);
+    const items = [{ key: 'tutti-settings', value: 'DISCOVERY_MODE=api-server\n' }];
+    Object.assign(google.machines[0]!, { status: 'TERMINATED', metadata: { ...google.machines[0]!.metadata, items } });
+    await platform.start('tutti-node-1');
+    expect(settingsOf(0)).toContain('TUTTI_TRUST_NETWORK=true');
   });
 
   it('say why they ended or cannot start', async () => {

@@ -28,3 +28,9 @@ it('a node gets the settings of the api-server, except those that it needs for i
   });
   expect(checkNodeSettings(read, environment)).toEqual([]);
 });
+
+it('a node may send the token to any address of its own machine', () => {
+  const given = { API_AUTH_TOKEN: 'correct-horse-battery' };
+  const environment = nodeEnvironment(given, host, { ...place, baseUrl: 'http://192.0.2.1:7070' });
+  expect(readSettings(environment).trustNetwork).toBe(true);
+});
