@@ -3,8 +3,7 @@ import type { ClientRequest, IncomingMessage } from 'node:http';
 import { IdleTimeout } from '../../lib/async/idle-timeout.ts';
 import { systemClock } from '../../lib/clock.ts';
 import { type ErrorCode, errorCodes, TuttiError } from '../../lib/errors.ts';
-import { isLoopback } from '../../lib/net/loopback.ts';
-import { nodeHttp } from '../../lib/net/node-http.ts';
+import { openRequest } from '../../lib/net/open-request.ts';
 import { readUpTo } from '../../lib/read-up-to.ts';
 
 export interface NodeRequest {
@@ -47,9 +46,6 @@ const tokenRemedy = 'set API_AUTH_TOKEN to the token of the nodes, or API_AUTH_T
 /** Errors of a connection that was already open, so the request may have arrived. */
 const wasSent: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE']);
 
-/** With NODE_USE_ENV_PROXY, the default agent would take a token for loopback to the proxy, in clear text. */
-const directAgent = new nodeHttp.Agent({ keepAlive: true, timeout: 5_000 });
-
 export interface NodeConnection {
   /** PEM certificates of the only authorities to trust for https. If null, the defaults of Node.js apply. */
   readonly ca?: readonly string[] | null;
@@ -83,10 +79,7 @@ export async function sendRequest(
   return answer;
 }
 
-/**
- * Uses node:https instead of fetch, which cannot trust a given authority. It follows no redirects: a tutti node never
- * redirects, and following another server's redirect would send the plan and the token elsewhere.
- */
+/** Does not use fetch, which cannot trust a given authority. */
 async function exchange(
   node: string,
   { method, path, headers, body }: NodeRequest,
@@ -98,14 +91,10 @@ async function exchange(
   const signal = cancelled === undefined ? inTime : AbortSignal.any([inTime, cancelled]);
   const url = new URL(path, node);
   const isSecure = url.protocol === 'https:';
-  const { request } = isSecure ? process.getBuiltinModule('node:https') : nodeHttp;
   let response: IncomingMessage | null = null;
   const timeout = new IdleTimeout(systemClock, timeoutMs, () => stalled.abort());
   try {
-    const agent = !isSecure && isLoopback(url.hostname) ? directAgent : undefined;
-    const outgoing = request(url, { method, headers, signal, agent, ...(ca == null ? {} : { ca: [...ca] }) });
-    // A connection may also fail after it has delivered the response.
-    outgoing.on('error', () => undefined);
+    const outgoing = openRequest(url, { method, headers, signal, ...(ca == null ? {} : { ca: [...ca] }) });
     if (largeRoutes.test(path)) outgoing.setHeader('connection', 'keep-alive, progress');
     sendBody(outgoing, Buffer.from(body ?? ''), timeout);
     [response] = (await once(outgoing, 'response')) as [IncomingMessage];

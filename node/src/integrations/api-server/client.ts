@@ -1,5 +1,8 @@
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
 import { z } from 'zod';
 import { TuttiError } from '../../lib/errors.ts';
+import { openRequest } from '../../lib/net/open-request.ts';
 import { readUpTo } from '../../lib/read-up-to.ts';
 import { parseJson } from '../../lib/text/parse-json.ts';
 
@@ -101,24 +104,27 @@ export class ApiServerClient {
 }
 
 const nodeTransport: Transport = {
-  async send(url, request, cancelled) {
-    // `fetch` refuses such a URL too, but quotes it.
+  async send(url, { method, headers, body }, cancelled) {
+    // They would be sent as basic authentication, which the api-server does not know.
     if (url.username + url.password !== '') throw new Error('its URL must not contain a user name or password');
     const limit = AbortSignal.timeout(timeoutMs);
     const signal = cancelled === undefined ? limit : AbortSignal.any([limit, cancelled]);
     try {
-      const response = await fetch(url, { ...request, redirect: 'error', signal });
-      const received = await readUpTo(response.body, maxResponseBytes);
+      const outgoing = openRequest(url, { method, headers, signal }).end(body);
+      const [response] = (await once(outgoing, 'response')) as [IncomingMessage];
+      const status = response.statusCode!;
+      const received = await readUpTo(response, maxResponseBytes);
       if (received.length > maxResponseBytes) throw new Error(`the response is larger than ${maxResponseBytes} bytes`);
-      if (response.ok) return parseJson(z.unknown(), received.toString('utf8'));
-      const remedy = response.status === 401 ? '; give the api-server and this node the same API_AUTH_TOKEN' : '';
-      throw new Error(`it responded with ${response.status}${remedy}`);
+      if (status < 300) return parseJson(z.unknown(), received.toString('utf8'));
+      const remedy = status === 401 ? '; give the api-server and this node the same API_AUTH_TOKEN' : '';
+      throw new Error(`it responded with ${status}${remedy}`);
     } catch (thrown) {
       throw limit.aborted ? new Error(`no response within ${timeoutMs / 1_000} s`) : thrown;
     }
   },
-  explain(error, { host }) {
-    const { message } = error.cause instanceof Error ? error.cause : error;
-    return new TuttiError('API_SERVER_FAILED', `the api-server at ${host}: ${message}`, { cause: error });
+  explain(error: NodeJS.ErrnoException, { host }) {
+    // If all addresses of a host name fail, the error has only a code.
+    const why = error.message || error.code;
+    return new TuttiError('API_SERVER_FAILED', `the api-server at ${host}: ${why}`, { cause: error });
   },
 };

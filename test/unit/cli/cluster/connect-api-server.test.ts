@@ -1,10 +1,11 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, setGlobalProxyFromEnv } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { connectApiServer } from '../../../../node/src/cli/cluster/connect-api-server.ts';
 import { clientOf } from '../../../../node/src/cli/cluster/connect.ts';
 import { ApiServerClient } from '../../../../node/src/integrations/api-server/client.ts';
+import { openServer } from '../../../integration/load/generator/run-iterations.ts';
 
 /** Returns the clients of a command and of a node, for a server that gives this response below /behind/proxy. */
 async function clientsFor(status: number, body: string): Promise<Record<'command' | 'node', ApiServerClient>> {
@@ -56,4 +57,12 @@ it.each([
 it('a node does not log the password in the URL of the api-server', async () => {
   const client = new ApiServerClient(new URL('http://me:hunter2@127.0.0.1:1'), () => null);
   await expect(client.desiredState()).rejects.toThrow(/^(?!.*hunter2).*user name or password/);
+});
+
+it('a node takes the token to loopback directly, although Node.js is told to use a proxy', async () => {
+  const { node } = await clientsFor(200, '{"numberReplicas":3}');
+  const proxy = await openServer((_request, response) => response.writeHead(502).end());
+  onTestFinished(proxy.close);
+  onTestFinished(setGlobalProxyFromEnv({ http_proxy: proxy.url }));
+  await expect(node.desiredState()).resolves.toMatchObject({ numberReplicas: 3 });
 });
