@@ -1,6 +1,6 @@
 import { type Clock, sleep, systemClock, waitUntil } from '../../lib/clock.ts';
 import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
-import { type ApiCredentials, authorizationFor } from '../../lib/net/bearer-token.ts';
+import { type ApiCredentials, authorizationFor, refuseClearText } from '../../lib/net/bearer-token.ts';
 import { sendRequest, type NodeRequest, pieceBytes } from './node-request.ts';
 
 /** The pause before trying all nodes again. An election takes a few hundred milliseconds. */
@@ -28,6 +28,7 @@ export class ClusterClient {
   readonly clock: Clock;
   readonly #send: typeof sendRequest;
   readonly #authorization: Readonly<Record<string, string>>;
+  readonly #trustsNetwork: boolean;
   readonly #patienceMs: number;
   readonly #ca: readonly string[] | null;
   /** In the order to try them: the node that responded most recently comes first, and nodes that hang come last. */
@@ -49,8 +50,14 @@ export class ClusterClient {
     this.#send = options.send ?? sendRequest;
     this.#nodes = [...new Set(options.nodes)];
     this.#authorization = authorizationFor(this.#nodes, options);
+    this.#trustsNetwork = options.trustsNetwork ?? false;
     this.#patienceMs = options.patienceMs;
     this.#ca = options.ca ?? null;
+  }
+
+  /** Throws SETTINGS_INVALID if this secret would reach one of the nodes in clear text. */
+  refuseClearText(secret: string): void {
+    refuseClearText(secret, this.#nodes, this.#trustsNetwork);
   }
 
   get<Body extends object>(path: string): Promise<Body> {

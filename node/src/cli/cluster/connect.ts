@@ -46,7 +46,7 @@ export function addConnectionOptions(
 export const addCredentialOptions = (command: Command): Command =>
   command
     .option('--token-file <file>', 'file that contains the API token [API_AUTH_TOKEN_FILE, else API_AUTH_TOKEN]')
-    .option('--trust-network', 'send the token over plain HTTP to other machines too [TUTTI_TRUST_NETWORK]')
+    .option('--trust-network', 'send the token and secrets over plain HTTP to other machines too [TUTTI_TRUST_NETWORK]')
     .option(
       '--ca <file>',
       'PEM certificates of the authorities to trust for https:// [TUTTI_CA_FILE, else SSL_CERT_FILE]',

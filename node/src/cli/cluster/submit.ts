@@ -73,7 +73,10 @@ export interface Accepted {
   readonly warning?: string;
 }
 
-/** Submits the plan. Rejects with the node's error, or with UPGRADE_NEEDED if a node is outdated. */
+/**
+ * Submits the plan. Rejects with the node's error, with UPGRADE_NEEDED if a node is outdated, or with SETTINGS_INVALID
+ * if the passed values would cross the network in clear text.
+ */
 export async function sendPlan(
   client: ClusterClient,
   { displayName, files, text, plan }: Pick<LoadedPlan, 'displayName' | 'files' | 'text'> & Partial<LoadedPlan>,
@@ -82,9 +85,10 @@ export async function sendPlan(
 ): Promise<Accepted> {
   // The nodes check the plan again and may run another version, so they need the file name for their error messages.
   const path = `/config?file=${encodeURIComponent(displayName)}`;
-  const passes = Object.keys(passedEnv).length > 0;
+  const passed = Object.keys(passedEnv);
+  if (passed.length > 0) client.refuseClearText(`the values for the plan (${passed.join(', ')})`);
   const { body, type } =
-    files === undefined && !passes
+    files === undefined && passed.length === 0
       ? { body: text, type: 'application/yaml' }
       : await formOf(text, files ?? {}, passedEnv);
   const headers = { 'content-type': type, 'idempotency-key': key };

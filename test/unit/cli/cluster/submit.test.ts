@@ -45,3 +45,16 @@ scenarios: [{ name: a, steps: [{ request: { method: GET, path: "/\${env.TOKEN}" 
   const error = await sendPlan(client, { displayName: 'plan', text, plan }, 'key', passed).catch(String);
   expect(error).toMatch(isAdvised ? /--pass-env TOKEN$/ : /\bno$/);
 });
+
+it.each([
+  ['http://node.example', false, { KEY: 'hunter2' }, /\(KEY\) .*node\.example unencrypted.*--trust-network/],
+  ['http://node.example', true, { KEY: 'hunter2' }, /^run-1$/],
+  ['http://node.example', false, {}, /^run-1$/],
+  ['https://node.example', false, { KEY: 'hunter2' }, /^run-1$/],
+])('a plan for %s without a token (trusted: %s) with %o gives %s', async (url, trustsNetwork, passed, outcome) => {
+  const send = (): Promise<object> => Promise.resolve({ node_id: 'a', readable_format: 29, run_id: 'run-1' });
+  const nodes = ['http://127.0.0.1:8080', url];
+  const client = new ClusterClient({ nodes, token: null, trustsNetwork, patienceMs: 60_000, send });
+  const sent = sendPlan(client, { displayName: 'plan', text: '' }, 'key', passed);
+  expect(await sent.then(({ run_id }) => run_id, String)).toMatch(outcome);
+});
