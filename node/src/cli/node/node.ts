@@ -3,7 +3,7 @@ import { apiServerSettings } from '../../settings/api-server.ts';
 import { credentialsSettings } from '../../settings/credentials.ts';
 import { checkNodeSettings, readSettings, readSettingsFolder } from '../../settings/read.ts';
 import { settings, type SettingName } from '../../settings/schema.ts';
-import { fail } from '../output.ts';
+import { fail, printNote } from '../output.ts';
 import { addFlags, flagsOf, SettingOption } from './setting-flags.ts';
 
 /** These settings belong to other commands. */
@@ -37,7 +37,7 @@ Example, three nodes on one machine:
       Object.assign(process.env, readSettingsFolder(process.env));
       let read = readSettings(process.env, flagsOf(options));
       if (read.settingsFrom !== null) {
-        await (await import('../../server/keys/stored-settings.ts')).addStoredSettings(read, process.env);
+        await (await import('../../server/keys/stored-settings.ts')).addStoredSettings(read, process.env, printNote);
         read = readSettings(process.env, flagsOf(options));
       }
       const { bindProblems } = await import('../../server/security.ts');

@@ -25,7 +25,7 @@ export const metricsDelayMsOf = ({ monitoring }: Pick<Plan, 'monitoring'>): numb
 export const prometheusDelayMs = 105_000;
 /** Google samples once a minute, and then takes up to four minutes to show the sample. */
 export const googleDelayMs = 300_000;
-/** How long the nodes of a stack wait for Google to apply their new role. */
+/** How long new nodes wait for Google to apply their new role. */
 export const googleRoleWaitSecs = 600;
 
 interface Preset {

@@ -1,4 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
+import { type RoleWait, waitForRole } from '../../lib/async/new-role.ts';
 import { monotonicMs } from '../../lib/clock.ts';
 import { type GoogleTokenRequest, tokenOf, type TokenResult } from '../generator/auth/token-cache.ts';
 import { requestOf, signedAudienceProblem } from '../plan/steps.ts';
@@ -21,20 +22,25 @@ export async function fetchIdentityToken(
   { audience, selfSigned }: GoogleTokenRequest,
   plan: Plan,
   allowed: readonly GoogleAudience[],
+  roleWait: RoleWait | undefined,
+  signal: AbortSignal,
 ): Promise<TokenResult> {
   const refusal = (selfSigned ? signedAudienceProblem(audience) : null) ?? refusalOf(audience, plan, allowed);
   if (refusal !== null) return { ok: false, reason: refusal };
-  const askedMs = monotonicMs();
-  try {
+  const ask = async (): Promise<TokenResult> => {
+    const askedMs = monotonicMs();
     const asking = selfSigned ? selfSignedToken(audience) : identityToken(audience);
     const token = await Promise.race([asking, setTimeout(plan.timeoutMs, null, { ref: false })]);
     if (token === null) throw new Error(`no response within ${plan.timeoutMs} ms`);
     const { exp } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as { exp: number };
     return tokenOf(token, askedMs, Math.min(maxLifetimeMs, Math.max(minLifetimeMs, exp * 1_000 - Date.now() || 0)));
+  };
+  const lacksRole = (thrown: unknown): boolean => thrown instanceof MissingRole;
+  try {
+    return await (roleWait === undefined ? ask() : waitForRole(ask, lacksRole, roleWait, signal));
   } catch (error) {
     const failure = error instanceof SyntaxError ? new Error('the response is not a token') : (error as Error);
-    const reason = `no identity token from Google: ${explainFailure(failure)}`;
-    return { ok: false, reason, ...(error instanceof MissingRole && { lacksRole: true }) };
+    return { ok: false, reason: `no identity token from Google: ${explainFailure(failure)}` };
   }
 }
 

@@ -1,3 +1,4 @@
+import type { RoleWait } from '../../lib/async/new-role.ts';
 import { monotonicMs } from '../../lib/clock.ts';
 import type { OAuthClient } from '../generator/auth/oauth2.ts';
 import { TokenCache, type GetToken, type TokenRequest, type TokenResult } from '../generator/auth/token-cache.ts';
@@ -5,7 +6,6 @@ import type { HttpPlatform } from '../generator/http/client.ts';
 import { authHeaderOf } from '../plan/steps.ts';
 import type { NameValue, Plan } from '../plan/plan.ts';
 import { fetchIdentityToken, type GoogleAudience } from './google-token.ts';
-import { type RoleWait, waitForRole } from './new-role.ts';
 
 /** The settings of a machine that apply to tokens. */
 export interface TokenSettings {
@@ -47,8 +47,7 @@ export class NodeTokens {
     try {
       if (request.type === 'google') {
         const { googleAudiences = [], roleWait } = this.#settings;
-        const ask = (): Promise<TokenResult> => fetchIdentityToken(request, this.#plan, googleAudiences);
-        return await (roleWait === undefined ? ask() : waitForRole(ask, roleWait, signal));
+        return await fetchIdentityToken(request, this.#plan, googleAudiences, roleWait, signal);
       }
       const { baseUrl } = this.#plan;
       const { tokenUrl: given } = request;

@@ -27,8 +27,8 @@ export interface Token {
   readonly usableUntilMs: number;
 }
 
-/** The reason contains no credentials. `lacksRole` says that Google has refused this machine for want of a role. */
-export type TokenResult = Token | { readonly ok: false; readonly reason: string; readonly lacksRole?: true };
+/** The reason contains no credentials. */
+export type TokenResult = Token | { readonly ok: false; readonly reason: string };
 
 /** Gets a token that is not due for renewal. `refused` is a token that the target did not accept. Never rejects. */
 export type GetToken = (request: TokenRequest, refused?: string) => Promise<TokenResult>;

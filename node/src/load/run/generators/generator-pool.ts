@@ -1,3 +1,4 @@
+import type { RoleWait } from '../../../lib/async/new-role.ts';
 import { ownContainer } from '../../../lib/process/container.ts';
 import { describeLimit } from '../../../lib/process/machine-limits.ts';
 import { sourceStack } from '../../../lib/process/source-stack.ts';
@@ -10,7 +11,6 @@ import type { EncodedInterval } from '../../measure/measurements.ts';
 import type { Hook } from '../../aggregate/setup-teardown.ts';
 import type { StripeTable } from '../../schedule/types.ts';
 import { throttlingMeter } from '../container-fit.ts';
-import type { RoleWait } from '../new-role.ts';
 import { NodeTokens } from '../node-tokens.ts';
 import { GeneratorLauncher, type GeneratorLauncherOptions } from './generator-launcher.ts';
 import type { GeneratorProcess } from './generator-process.ts';
@@ -251,8 +251,8 @@ class GeneratorPool implements Generators {
 
   #openTokens(): NodeTokens {
     const { clock, log, roleDueMs } = this.#options;
-    const onWaiting: RoleWait['onWaiting'] = (reason, ended) => {
-      log.warn({}, `waiting for a new role to take effect: ${this.#mask(reason)}`);
+    const onWaiting: RoleWait['onWaiting'] = (warning, ended) => {
+      log.warn({}, this.#mask(warning));
       this.#preparation.waitFor(ended);
     };
     return new NodeTokens(this.#preparation.resolved.plan, {

@@ -1,5 +1,6 @@
 import { type Clock, waitUntil } from '../../../lib/clock.ts';
 import { unlessAborted } from '../../../lib/async/deferred.ts';
+import { waitForRole } from '../../../lib/async/new-role.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { Reading } from '../../measure/metrics/readings.ts';
 import type { MetricQuery, Monitoring } from '../../plan/monitoring.ts';
@@ -22,7 +23,10 @@ export interface Asking {
 
 const isGoogle = ({ monitoring }: Asking): boolean => monitoring.googleProject !== undefined;
 
-const retryEveryMs = { transient: 1_000, forbidden: 10_000 };
+const lacksRole = (asking: Asking, thrown: unknown): boolean =>
+  isGoogle(asking) && thrown instanceof QueryFailure && thrown.kind === 'forbidden';
+
+const retryEveryMs = 1_000;
 const maxAttempts = 4;
 /** A request that has failed this slowly is not repeated, because nobody sees what the run is waiting for. */
 const slowFailureMs = 10_000;
@@ -33,25 +37,21 @@ const interrupted = (): QueryFailure => new QueryFailure('the wait for its value
 
 /** Repeats a request while its failure may pass: a few times, or until `patientUntilMs`. Rejects with the last failure. */
 async function patiently<Result>(
-  asking: Asking,
+  { clock }: Asking,
   request: () => Promise<Result>,
   signal: AbortSignal,
-  { patientUntilMs = 0, onForbidden = (_reason: string): void => {} } = {},
+  patientUntilMs = 0,
 ): Promise<Result> {
-  const { clock, roleDueMs } = asking;
   for (let attempt = 1; ; attempt++) {
     const beganMs = clock.nowMs();
     try {
       return await unlessAborted(request(), signal, interrupted);
     } catch (error) {
-      if (!(error instanceof QueryFailure) || error.kind === 'final') throw error;
-      const isForbidden = error.kind === 'forbidden';
-      const mayPass = isForbidden
-        ? isGoogle(asking) && clock.nowMs() < roleDueMs
-        : (attempt < maxAttempts && clock.nowMs() - beganMs < slowFailureMs) || clock.nowMs() < patientUntilMs;
+      if (!(error instanceof QueryFailure) || error.kind !== 'transient') throw error;
+      const mayPass =
+        (attempt < maxAttempts && clock.nowMs() - beganMs < slowFailureMs) || clock.nowMs() < patientUntilMs;
       if (!mayPass) throw error;
-      if (isForbidden && attempt === 1) onForbidden(error.message);
-      if (!(await waitUntil(clock, clock.nowMs() + retryEveryMs[error.kind], signal))) throw interrupted();
+      if (!(await waitUntil(clock, clock.nowMs() + retryEveryMs, signal))) throw interrupted();
     }
   }
 }
@@ -60,7 +60,7 @@ async function patiently<Result>(
 export async function checkQueries(asking: Asking, warn: (text: string) => void, signal: AbortSignal): Promise<void> {
   const { source, monitoring, clock, unixMs } = asking;
   const patientUntilMs = clock.nowMs() + startingMs;
-  const onForbidden = (reason: string): void => warn(`waiting for a new role to take effect: ${reason}`);
+  const roleWait = { ...asking, onWaiting: warn };
   for (const { name, query, zeroWith } of monitoring.queries) {
     const atMs = unixMs() - (isGoogle(asking) ? monitoring.delayMs : 0);
     const request = (): ReturnType<typeof askFor> =>
@@ -68,9 +68,10 @@ export async function checkQueries(asking: Asking, warn: (text: string) => void,
     const awaitStart = (error: unknown): ReturnType<typeof askFor> => {
       if (!(error instanceof QueryFailure) || error.status !== 503 || isGoogle(asking)) throw error;
       warn(`${error.message}; it may be starting, so tutti keeps asking for a minute`);
-      return patiently(asking, request, signal, { patientUntilMs });
+      return patiently(asking, request, signal, patientUntilMs);
     };
-    const { series } = await patiently(asking, request, signal, { onForbidden })
+    const ask = (): ReturnType<typeof askFor> => patiently(asking, request, signal);
+    const { series } = await waitForRole(ask, (thrown) => lacksRole(asking, thrown), roleWait, signal)
       .catch(awaitStart)
       .catch((error: unknown) => {
         throw error instanceof QueryFailure
@@ -91,7 +92,7 @@ export async function checkQueries(asking: Asking, warn: (text: string) => void,
 
 /** Returns what to add to the clock to get the time of the source, if it tells. Rejects with a `QueryFailure`. */
 export const askTime = (asking: Asking, signal: AbortSignal): Promise<number | undefined> =>
-  patiently({ ...asking, roleDueMs: 0 }, () => sourceOffsetMs(asking, signal), signal);
+  patiently(asking, () => sourceOffsetMs(asking, signal), signal);
 
 /** Prometheus refuses more than 11,000 steps. */
 const maxSteps = 10_000;
@@ -133,7 +134,7 @@ export async function readQueries(asking: Asking, run: MeasuredTime, stop: Abort
       const knownMs = last.isAnswered ? beganMs : clock.nowMs();
       if (last.againWithinMs === null || knownMs >= dueMs + last.againWithinMs) return last;
       // Large answers are asked for less often.
-      const pauseMs = last.isAnswered ? Math.max(1_000, 5 * (clock.nowMs() - beganMs)) : retryEveryMs.transient;
+      const pauseMs = last.isAnswered ? Math.max(1_000, 5 * (clock.nowMs() - beganMs)) : retryEveryMs;
       await waitUntil(clock, Math.min(dueMs + last.againWithinMs, clock.nowMs() + pauseMs), stop);
     }
     const never = new AbortController().signal;
@@ -172,7 +173,7 @@ async function attempt(
   } catch (error) {
     const missing = error instanceof Error ? error.message : TuttiError.from(error).message;
     const kind = error instanceof QueryFailure ? error.kind : 'final';
-    const isNewRole = kind === 'forbidden' && isGoogle(asking) && asking.clock.nowMs() < asking.roleDueMs;
+    const isNewRole = lacksRole(asking, error) && asking.clock.nowMs() < asking.roleDueMs;
     return {
       reading: { series: [], ...earlier?.reading, name, missing },
       isAnswered: false,

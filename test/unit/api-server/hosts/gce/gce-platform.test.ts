@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openGce } from '../../../../../node/src/api-server/hosts/gce/open.ts';
 import type { OpenedPlatform, Platform } from '../../../../../node/src/api-server/hosts/machines/platform.ts';
 import { checkNodes } from '../../../../../node/src/api-server/hosts/open-provider.ts';
+import type { Clock } from '../../../../../node/src/lib/clock.ts';
 import { addStoredSettings } from '../../../../../node/src/server/keys/stored-settings.ts';
 import { readSettings } from '../../../../../node/src/settings/read.ts';
 import { FakeGoogleCloud } from '../../../../support/cloud/fake-google-cloud.ts';
@@ -35,6 +36,19 @@ beforeEach(async () => {
   });
 });
 afterEach(() => google.stop());
+
+/** Returns a clock that skips each pause. */
+function skippingClock(): Clock {
+  let nowMs = 0;
+  return {
+    nowMs: () => nowMs,
+    at(atMs, callback) {
+      nowMs = atMs;
+      const timer = setImmediate(callback);
+      return () => clearImmediate(timer);
+    },
+  };
+}
 
 function open(
   changes: Readonly<Record<string, string>> = {},
@@ -190,9 +204,12 @@ describe('the secrets of instances', () => {
     expect(google.secretPolicies.get(secret)).toEqual({ etag: 'ACAB', bindings: [{ role, members }] });
 
     google.user = new Principal('the node', [{ role, on: secret }]);
-    google.failures.push({ status: 403, body: 'the role has no effect yet' });
     const ofNode = Object.fromEntries(settingsOf(0).map((line) => line.split('=') as [string, string]));
-    await addStoredSettings(readSettings(ofNode), ofNode);
+    // The node asks every ten seconds, so this role takes five minutes.
+    google.failures.push(...Array.from({ length: 30 }, () => ({ status: 403, body: 'the role has no effect yet' })));
+    const told: string[] = [];
+    await addStoredSettings(readSettings(ofNode), ofNode, (text) => told.push(text), skippingClock());
+    expect(told).toEqual([expect.stringMatching(/^waiting for a new role .*add-iam-policy-binding/s)]);
     expect(ofNode).toMatchObject({ ...forNodes, API_AUTH_TOKEN: token, CLUSTER_SECRET: 'a secret of 16 characters' });
   });
 

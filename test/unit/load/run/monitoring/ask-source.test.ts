@@ -314,6 +314,12 @@ describe('before the load', () => {
     expect((await check(until(10_000, 502))).refused).toContain('status 502');
   });
 
+  it('a brief failure during the wait for a new role does not end it', async () => {
+    const statuses = [403, 403, 403, 403, 502, 403];
+    const intercept = () => (statuses.length > 0 ? refusal(statuses.shift()!) : undefined);
+    expect(await check({ intercept, monitoring: google }, 600_000)).toMatchObject({ refused: undefined, asked: 7 });
+  });
+
   it('a new role gets its time, but only from Google', async () => {
     const intercept = (_: string, nowMs: number) => (nowMs < 400_000 ? refusal(403) : undefined);
     expect(await check({ intercept, monitoring: google }, 600_000)).toMatchObject({
