@@ -14,7 +14,7 @@ import { OutboundLink, type PingPolicy } from '../stream/outbound-link.ts';
 import { PeerStream } from '../stream/peer-stream.ts';
 import type { EndCause, Wire } from '../stream/wire.ts';
 import type { CertificateNames } from '../tls/certificate-names.ts';
-import { tlsRemedy } from '../tls/failures.ts';
+import { tlsFailure } from '../tls/failures.ts';
 import { TlsClient } from '../tls/mutual-tls.ts';
 import type { ListedPeer, PeerIdentity } from '../transport.ts';
 import { reconnectDelayMs, refusedDelayMs, stableAfterMs } from './backoff.ts';
@@ -147,15 +147,15 @@ export class Dialler {
   #endedEarly(reason: string, cause: EndCause, tls: TlsClient | null): void {
     const { id } = this.#options.peer;
     const peer = id === null ? this.address : `${this.address} (listed as node "${id}")`;
-    const failure = `the TLS handshake with ${peer} failed: ${reason}`;
-    if (cause === 'tls' && tls !== null) this.#refused(`${failure}${tlsRemedy(reason, tls.identity)}`);
+    if (cause === 'tls' && tls !== null) this.#refused(tlsFailure(peer, reason, tls.identity));
     else if (cause === 'version') this.#refused(`${this.address} ${reason}`);
     else if (cause === 'lost' && tls?.mayBeRejected === true) {
       // In TLS 1.3, a client considers the connection open before the server has checked the client's certificate. A
       // reset may overtake the server's alert, so the dialler often learns no more than this.
       const remedy =
         'see its log, and check that our CLUSTER_TLS_CERT_FILE has not expired and is from an authority that the peer trusts';
-      this.#refused(`${failure}; the peer did not answer, so it may not accept our certificate: ${remedy}`);
+      const why = `it did not answer, so it may not accept our certificate: ${remedy}`;
+      this.#refused(`the TLS handshake with ${peer} failed: ${why} (${reason})`);
     } else this.#failed(reason, cause === 'absent');
   }
 

@@ -7,7 +7,7 @@ import { isWellFormed } from '../handshake/identity-check.ts';
 import type { TlsSource } from '../options.ts';
 import { PeerStream } from '../stream/peer-stream.ts';
 import type { Wire } from '../stream/wire.ts';
-import { tlsRemedy } from '../tls/failures.ts';
+import { tlsFailure } from '../tls/failures.ts';
 import { TlsClient } from '../tls/mutual-tls.ts';
 import type { PeerIdentity } from '../transport.ts';
 import { dial } from './dial.ts';
@@ -51,10 +51,7 @@ export function identify(options: IdentifyOptions, address: string): Promise<Pee
         finish(isConfirmed ? frame.identity : null);
       },
       onEnd: (reason, cause) => {
-        if (cause === 'tls' && tlsClient !== null)
-          options.onProblem(
-            `the TLS handshake with ${address} failed: ${reason}${tlsRemedy(reason, tlsClient.identity)}`,
-          );
+        if (cause === 'tls' && tlsClient !== null) options.onProblem(tlsFailure(address, reason, tlsClient.identity));
         finish(null);
       },
     });

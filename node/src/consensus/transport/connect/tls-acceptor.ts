@@ -4,7 +4,7 @@ import type { TlsIdentity, TlsSource } from '../options.ts';
 import { remoteAddress } from '../stream/remote-address.ts';
 import type { Wire } from '../stream/wire.ts';
 import { type CertificateNames, namesInCertificate, unknownCertificate } from '../tls/certificate-names.ts';
-import { tlsRemedy } from '../tls/failures.ts';
+import { tlsFailure } from '../tls/failures.ts';
 import { mutualTls } from '../tls/mutual-tls.ts';
 
 export interface TlsAcceptorHandlers {
@@ -90,10 +90,7 @@ export class TlsAcceptor {
     // A peer that merely leaves is no problem, just as without TLS.
     if (code === 'ECONNRESET') return;
     const host = this.#handlers.describeHost(remote);
-    this.#handlers.onProblem(
-      remote,
-      `the TLS handshake with ${host} failed: ${code}${tlsRemedy(code, this.#identity)}`,
-    );
+    this.#handlers.onProblem(remote, tlsFailure(host, code, this.#identity));
   }
 
   /**

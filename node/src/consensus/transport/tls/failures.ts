@@ -35,12 +35,13 @@ const remedies: readonly (readonly [RegExp, string])[] = [
   [/alert handshake failure/i, `it has no cluster secret and no certificate, or it ${runsOldRelease}`],
 ];
 
-/** Returns the remedy for a failed TLS handshake with a peer, to append to the message; empty if none is known. */
-export function tlsRemedy(reason: string, own: TlsIdentity): string {
-  if (own.isFromSecret === true && unknownAuthority.test(reason))
-    return `; the cluster secrets differ, unless it has its own certificate: ${sameKeysRemedy}`;
-  const [, remedy] = remedies.find(([pattern]) => pattern.test(reason)) ?? [];
-  return remedy === undefined ? '' : `; ${remedy}`;
+/** Describes a failed TLS handshake. A known cause and its remedy come before `reason`, which few people can read. */
+export function tlsFailure(peer: string, reason: string, own: TlsIdentity): string {
+  const cause =
+    own.isFromSecret === true && unknownAuthority.test(reason)
+      ? `the cluster secrets differ, unless it has its own certificate: ${sameKeysRemedy}`
+      : remedies.find(([pattern]) => pattern.test(reason))?.[1];
+  return `the TLS handshake with ${peer} failed: ${cause === undefined ? reason : `${cause} (${reason})`}`;
 }
 
 /** Returns whether the error of OpenSSL or Node.js is a TLS failure. Such a failure lasts until an operator acts. */

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { connect, createServer } from 'node:tls';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Authorities, openAuthorities } from '../../../../../infra/src/cloud/keys/authorities.ts';
-import { tlsRemedy } from '../../../../../node/src/consensus/transport/tls/failures.ts';
+import { tlsFailure } from '../../../../../node/src/consensus/transport/tls/failures.ts';
 import { lastGoodKeys } from '../../../../../node/src/consensus/transport/tls/last-good-keys.ts';
 import { mutualTls } from '../../../../../node/src/consensus/transport/tls/mutual-tls.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
@@ -110,5 +110,5 @@ it('explicit curve parameters are refused with the remedy, by a peer and by tutt
   await once(server, 'listening');
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1', mutualTls(identity));
   const [error] = (await once(client, 'error')) as [Error];
-  expect(tlsRemedy(error.message, { cert: '', key: '', ca: '' })).toContain('ec_param_enc:named_curve');
+  expect(tlsFailure('b', error.message, { cert: '', key: '', ca: '' })).toContain('ec_param_enc:named_curve');
 });

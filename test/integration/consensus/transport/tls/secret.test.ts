@@ -102,7 +102,7 @@ describe.each(networkTransports)('%s transport with a secret', (protocol, create
   it('names a missing secret on both sides', async () => {
     const { start } = prepare();
     const [a, b] = [await start('a', { security }), await start('b', {})];
-    await reported(a.seen, /node "b"\) failed: .*it has no cluster secret/s);
+    await reported(a.seen, /node "b"\) failed: it has no cluster secret.*0\.9\.0.*alert handshake/s);
     await reported(b.seen, /"a" .*requires TLS.*the same CLUSTER_SECRET/);
     expect([...a.seen.up, ...b.seen.up]).toEqual([]);
   });

@@ -89,7 +89,7 @@ describe.each(networkTransports)(
       cluster = new LoopbackCluster(create, ['a', 'b']);
       const a = await start(0, 'a', ours);
       await start(1, 'b', authority.keysOf('b', { address: 'IP:127.0.0.2' }));
-      await reported(a.seen, /node "b"\) failed: .*altnames: IP: 127\.0\.0\.1 is not in .*another address/);
+      await reported(a.seen, /node "b"\) failed: .*another address.*altnames: IP: 127\.0\.0\.1 is not in /);
       expect(a.seen.up).toEqual([]);
     });
 
@@ -108,14 +108,14 @@ describe.each(networkTransports)(
       [
         'that has expired',
         authority.keysOf('b', { days: -1 }),
-        /node "b"\) failed: CERT_HAS_EXPIRED; .*renew/,
-        /node "b"\) failed: .*certificate has expired; .*renew/,
+        /node "b"\) failed: its certificate has expired: renew.*\(CERT_HAS_EXPIRED\)/,
+        /node "b"\) failed: its certificate has expired: renew.*\(.*certificate has expired/,
       ],
       [
         'from another authority',
         foreign.keysOf('b', { ca: authority.pem }),
-        /node "b"\) failed: [A-Z_]+; .*CLUSTER_TLS_CA_FILE/,
-        /node "b"\) failed: .*; .*CLUSTER_TLS_CA_FILE/,
+        /node "b"\) failed: .*CLUSTER_TLS_CA_FILE.*\([A-Z_]+\)/,
+        /node "b"\) failed: .*CLUSTER_TLS_CA_FILE.*\(.* /,
       ],
     ])('with a certificate %s, by its id and with the remedy', async (_what, identity, accepting, dialling) => {
       cluster = new LoopbackCluster(create, ['a', 'b']);
