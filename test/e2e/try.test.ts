@@ -9,12 +9,15 @@ import { planFile } from './support/plan-file.ts';
 import { tutti } from './support/tutti.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'tutti-try-'));
+const [hookToken, linkToken] = ['x7Kq2mZ9vB4nR8tY1wLp5cJd', '9f86d081884c7d659a2feaa0c55ad015'];
 let server: Server;
 let file: string;
 let events: ServerResponse;
 beforeAll(async () => {
   server = createServer((request, response) => {
     if (request.url === '/moved') return void response.writeHead(302, { location: '/' }).end();
+    if (request.url === `/hooks/${hookToken}`)
+      return void response.writeHead(302, { location: `/confirm/${linkToken}` }).end(`Go to /confirm/${linkToken}`);
     if (request.url === '/served?by=ann') response.setHeader('X-Served-By', 'shop-b');
     if (request.url === '/locked') return void response.writeHead(409).end('the issue is locked');
     if (request.url === '/long') return void response.end(JSON.stringify({ text: 'a '.repeat(900), orderId: 7 }));
@@ -339,4 +342,17 @@ it('tutti try mentions an early close that fails no step', { tags: 'long' }, asy
   const { code, stdout } = await tutti(['try', plan]);
   expect(stdout).toContain('ended early: the target closed the WebSocket with code 4001');
   expect(code).toBe(0);
+});
+
+it('tutti try hides the tokens in written paths and in redirects, but not the ids in variables', async () => {
+  const [orderId, uuid] = ['507f1f77bcf86cd799439a1b', '3f2b8c1e-9d4a-4e7b-a6c5-1b2d3e4f5a6b'];
+  const plan = planWith(`data: { order: { rows: [{ id: ${orderId} }] } }
+scenarios:
+  - name: a
+    steps: [{ request: { path: /hooks/${hookToken} } }, { request: { path: '/shops/${uuid}/orders/\${order.id}' } }]`);
+  const { stdout, stderr } = await tutti(['try', plan, '--verbose']);
+  expect(stdout).not.toMatch(new RegExp(`${hookToken}|${linkToken}`));
+  expect(stdout).toMatch(/> GET \S+\/hooks\/\*\*\*\n[^]*> GET \S+\/confirm\/\*\*\*\n/);
+  expect(stdout).toContain(`/shops/${uuid}/orders/${orderId}`);
+  expect(stderr).toContain('--show-secrets');
 });

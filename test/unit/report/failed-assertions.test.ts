@@ -1,17 +1,19 @@
 import { expect, it } from 'vitest';
-import type { Assertion } from '../../../node/src/load/plan/plan.ts';
+import type { Assertion, Plan } from '../../../node/src/load/plan/plan.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
+import { checkPlanHere } from '../../../node/src/load/validate/check-plan.ts';
 import { input, measured, plan } from '../load/result/sample.ts';
 
 /** Returns what the report says about an assertion that failed in the first step. */
-function reported(assertion: Assertion, example: string): string {
+function reported(assertion: Assertion, example: string, observedPlan?: Plan): string {
   const measurements = measured(1);
   measurements.scenarios[0]!.steps[0]!.failedAssertions.set(0, { count: 1, example });
   const scenarios = plan.scenarios.map(({ name, steps }) => ({
     name,
     steps: steps.map((step) => ({ ...step, assertions: [assertion] })),
   }));
-  const report = buildReport(input({ plan: { scenarios }, regions: [{ region: 'eu', measurements }] }));
+  const regions = [{ region: 'eu', measurements }];
+  const report = buildReport(input({ plan: { scenarios }, regions, ...(observedPlan && { observedPlan }) }));
   expect(JSON.stringify(report)).not.toMatch(/hunter2|987654/);
   const [failure] = report.scenarios[0]!.steps[0]!.assertions.failures!;
   return `${failure!.expected}; found ${failure!.example}`;
@@ -57,5 +59,20 @@ it.each<[Assertion, string]>([
 ])('a report shows that %j found %s', (assertion, example) => {
   expect(reported(assertion, example)).toContain(
     `is "${(assertion as { expected: string }).expected}"; found ${example}`,
+  );
+});
+
+it('a report hides an expected text that the plan sends as a password', async () => {
+  const steps = (count: number): object[] =>
+    Array.from({ length: count }, () => ({ request: { method: 'POST', path: '/', json: { password: 'hunter2' } } }));
+  const whole = await checkPlanHere(
+    JSON.stringify({
+      config: { baseUrl: 'http://127.0.0.1', duration: '1s' },
+      load: { model: 'rps', target: 1 },
+      scenarios: plan.scenarios.map(({ name, steps: { length } }) => ({ name, steps: steps(length) })),
+    }),
+  );
+  expect(reported({ type: 'bodyContains', text: 'Hello hunter2', not: true }, 'it', whole)).toBe(
+    'not (the body contains "Hello ***"); found it',
   );
 });

@@ -6,6 +6,7 @@ import { exitCodes } from '../../lib/exit-codes.ts';
 import type { PlanOverrides } from '../../load/editing.ts';
 import type { Plan, Scenario } from '../../load/plan/plan.ts';
 import { withBaseUrl } from '../../load/plan/secrets.ts';
+import { requestOf } from '../../load/plan/steps.ts';
 import type { RunInputs, SharedValues } from '../../load/running.ts';
 import { RunSecrets } from '../../load/secrets/run-secrets.ts';
 import { noMask, TrafficMask } from '../../load/secrets/traffic-mask.ts';
@@ -80,6 +81,7 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
   let plan = options.thinkTime ? located.value : withShortPauses(located.value, 0);
   const { TryPrinter } = await import('./try-printer.ts');
   const mask = options.showSecrets === true ? noMask : new TrafficMask();
+  mask.learnPath(plan.baseUrl);
   const colors = colorsFor(wantsColor(process.stdout));
   const code = plan.code && (await loadCode(plan, settings.allowCode, { secrets, mask }));
   const tokens = new NodeTokens(plan, settings);
@@ -90,6 +92,8 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
   const tryOne = async (heading: string, scenario: Scenario, values: SharedValues): Promise<EndedIteration> => {
     if (printers.length > 0) console.log();
     if (hasHeadings) console.log(colors.bold(visibleText(heading)));
+    // Only the written paths, because a variable's name tells better whether it holds a token or an id.
+    for (const step of scenario.steps) mask.learnPath(requestOf(step)?.path ?? '');
     const printer = new TryPrinter(scenario, mask, colors, options.verbose === true);
     printers.push(printer);
     const ended = await tryScenario(plan, scenario, printer, { ...inputs, values, seed: randomInt(2 ** 32) });

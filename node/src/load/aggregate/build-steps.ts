@@ -1,6 +1,6 @@
 import { sumBy } from '../../lib/sum.ts';
 import { flowKeys, nodesOf, rowsIn } from '../plan/flow.ts';
-import type { Assertion, FlowNode } from '../plan/plan.ts';
+import type { Assertion, FlowNode, Plan } from '../plan/plan.ts';
 import { breakdownOf, percentilesOfStep, responseTimesOf } from './breakdown.ts';
 import { withoutPrivate } from '../measure/split-values.ts';
 import {
@@ -106,6 +106,7 @@ const shownCounters = scenarioCounters.flatMap(({ name }) =>
 export function scenarioOf(
   planned: ReportInput['plan']['scenarios'][number],
   scenario: ScenarioMeasurements,
+  plan?: Plan,
 ): ScenarioReport {
   const { name, measured, steps, groups = [] } = planned;
   const ranges = stepRanges(
@@ -120,7 +121,7 @@ export function scenarioOf(
     ...countsOf(shownCounters, (counter) => scenario[counter]),
     duration: percentiles(scenario.durationUs),
     ...duringLoadOf(scenario),
-    steps: scenario.steps.map((step, position) => stepOf(steps[position]!, step)),
+    steps: scenario.steps.map((step, position) => stepOf(steps[position]!, step, plan)),
     ...(groups.length > 0 && {
       groups: groups.map((group, position) => ({
         ...groupOf(group.name, scenario, position),
@@ -159,7 +160,11 @@ function withStatusName(example: RequestExample): RequestExample {
   return typeof name === 'string' ? { ...rest, grpcStatus: name } : example;
 }
 
-function stepOf({ name, kind, stream, assertions = [] }: ReportedStep, step: StepMeasurements): StepReport {
+function stepOf(
+  { name, kind, stream, assertions = [] }: ReportedStep,
+  step: StepMeasurements,
+  plan?: Plan,
+): StepReport {
   const overIapQuota = extraCount(step, 'overIapQuota');
   const failures = [...step.failedAssertions].sort(([one], [other]) => one - other);
   return {
@@ -174,7 +179,7 @@ function stepOf({ name, kind, stream, assertions = [] }: ReportedStep, step: Ste
     assertions: {
       passed: step.assertionsPassed,
       failed: step.assertionsFailed,
-      ...(failures.length > 0 ? { failures: failures.map((each) => failureOf(assertions, each)) } : {}),
+      ...(failures.length > 0 ? { failures: failures.map((each) => failureOf(assertions, each, plan)) } : {}),
     },
     ...byCounter(stepCounters, (counter) => step[counter.name satisfies keyof StepReport]),
     response: percentilesOfStep(step, 'responseUs'),
@@ -189,9 +194,10 @@ function stepOf({ name, kind, stream, assertions = [] }: ReportedStep, step: Ste
 function failureOf(
   assertions: readonly Assertion[],
   [index, { count, example }]: readonly [number, FailedAssertion],
+  plan?: Plan,
 ): AssertionFailure {
   const assertion = assertions[index];
-  const shown = assertion === undefined ? { expected: 'unknown', example } : maskFailure(assertion, example);
+  const shown = assertion === undefined ? { expected: 'unknown', example } : maskFailure(assertion, example, plan);
   return { number: index + 1, expected: shown.expected, failed: count, example: shown.example };
 }
 

@@ -54,7 +54,8 @@ export async function prepareSummary(input: ReportInput, pause: () => Promise<un
   }
 }
 
-function* summarize({ plan, regions, run, loads = [] }: ReportInput): Work<Summary> {
+function* summarize(input: ReportInput): Work<Summary> {
+  const { plan, regions, run, loads = [] } = input;
   const known = summaries.get(regions);
   const hasBodies = run.bodies === 'shown' || run.bodies === 'terminal';
   if (known?.plan === plan && known.hasBodies === hasBodies) return known;
@@ -79,11 +80,11 @@ function* summarize({ plan, regions, run, loads = [] }: ReportInput): Work<Summa
   yield stepCount;
   const byRegion: RegionReport[] = [];
   for (const { region, measurements } of regions) {
-    const scenarios = yield* scenariosOf(plan, measurements);
+    const scenarios = yield* scenariosOf(input, measurements);
     const totals = regionTotals(regions.length === 1 ? allSteps : sumOf(all, measurements));
     byRegion.push({ region, scenarios, totals });
   }
-  const counted = byRegion.length === 1 ? byRegion[0]!.scenarios : yield* scenariosOf(plan, whole);
+  const counted = byRegion.length === 1 ? byRegion[0]!.scenarios : yield* scenariosOf(input, whole);
   const hasSubtotals = rulesOf(run).hasSubtotals && counted.length > 1;
   const scenarios: ScenarioReport[] = [];
   for (const [at, scenario] of withExamples(counted, whole, hasBodies).entries()) {
@@ -127,10 +128,13 @@ function sumByClass(planned: readonly ClassifiedStep[], steps: readonly StepMeas
   };
 }
 
-function* scenariosOf(plan: ReportInput['plan'], measurements: Measurements): Work<readonly ScenarioReport[]> {
+function* scenariosOf(
+  { plan, observedPlan }: ReportInput,
+  measurements: Measurements,
+): Work<readonly ScenarioReport[]> {
   const reports: ScenarioReport[] = [];
   for (const [at, scenario] of measurements.scenarios.entries()) {
-    reports.push(scenarioOf(plan.scenarios[at]!, scenario));
+    reports.push(scenarioOf(plan.scenarios[at]!, scenario, observedPlan));
     yield scenario.steps.length;
   }
   return reports;

@@ -79,7 +79,7 @@ async function runSteps(
   if (ended === null) return { message: 'it was stopped before it finished', values: [] };
   const { failure, values } = ended;
   if (failure === null) return { message: isSetup ? foundRowsProblem(plan, values) : null, values };
-  return { message: describe(failure, scenario, measurements.scenarios[0]!.steps[failure.row]), values };
+  return { message: describe(failure, plan, scenario, measurements.scenarios[0]!.steps[failure.row]), values };
 }
 
 export interface SingleIteration extends RunInputs, Pick<ProtocolParts, 'plan' | 'client' | 'platform'> {
@@ -189,13 +189,18 @@ function rowsFromTop(
   return { rows, nextRow };
 }
 
-function describe({ row, category, reason }: Failure, { steps }: Scenario, measured?: StepMeasurements): string {
+function describe(
+  { row, category, reason }: Failure,
+  plan: Plan,
+  { steps }: Scenario,
+  measured?: StepMeasurements,
+): string {
   const step = steps[row];
   if (step === undefined || measured === undefined) return reason;
   const byStatus = category === 'client_error' || category === 'server_error';
   const statuses = byStatus ? [`status ${[...measured.statuses.keys()].join(', then ')}`] : [];
   const assertions = [...measured.failedAssertions].map(([at, { example }]) => {
-    const shown = maskFailure(step.assertions[at]!, example);
+    const shown = maskFailure(step.assertions[at]!, example, plan);
     return `expected that ${shown.expected}, but found ${shown.example}`;
   });
   const details = [...statuses, reason, ...assertions].filter((each) => each !== '').join('; ');

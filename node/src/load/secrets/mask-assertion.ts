@@ -1,18 +1,35 @@
+import { getOrAdd } from '../../lib/collections.ts';
 import { hidden } from './known-values.ts';
 import { maskExpression, maskExpressionsIn } from './mask-expression.ts';
 import { withoutTokens } from './mask-path.ts';
-import type { Assertion } from '../plan/plan.ts';
+import type { Assertion, Plan } from '../plan/plan.ts';
 import { describeAssertion, wantedSeparator } from '../plan/steps.ts';
 import type { AssertionFailure } from '../result/schema/report.ts';
-import { authScheme, namesCredential, PlanValueMask } from './plan-value-mask.ts';
+import { authScheme, namesCredential, outsideVariables, PlanValueMask } from './plan-value-mask.ts';
+import { RunSecrets } from './run-secrets.ts';
+
+/** A cache, because a run builds its report again and again. */
+const secretsOfPlans = new WeakMap<Plan, RunSecrets>();
+
+const withoutCredentialsOf = (plan: Plan, text: string): string =>
+  outsideVariables(text, getOrAdd(secretsOfPlans, plan, () => new RunSecrets(plan)).mask);
 
 /**
  * Says what a failed assertion expected and what it found, without credentials. `found` is the generator's example,
- * such as `"a"`, `"a" instead of "b"` or `no such value`.
+ * such as `"a"`, `"a" instead of "b"` or `no such value`. With the `plan`, it also hides the credentials that stand
+ * in its other places.
  */
-export function maskFailure(assertion: Assertion, found: string): Pick<AssertionFailure, 'expected' | 'example'> {
+export function maskFailure(
+  assertion: Assertion,
+  found: string,
+  plan?: Plan,
+): Pick<AssertionFailure, 'expected' | 'example'> {
   const mask = new PlanValueMask();
   const prose = (text: string): string => mask.prose(maskExpressionsIn(text), 'text');
+  const written = (text: string): string => {
+    const masked = mask.expected(maskExpressionsIn(text), 'text');
+    return plan === undefined ? masked : withoutCredentialsOf(plan, masked);
+  };
   // `prose` recognizes only complete URLs, but a Location header or an expression may yield a bare path.
   const withPaths = (text: string): string =>
     prose(text.replace(/(?<=^"?|"|the path )\/[^\s"]*/g, (path) => mask.url(path)));
@@ -21,12 +38,12 @@ export function maskFailure(assertion: Assertion, found: string): Pick<Assertion
     case 'responseTime':
       return { expected: describeAssertion(assertion), example: found };
     case 'bodyContains':
-      return { expected: describeAssertion({ ...assertion, text: prose(assertion.text) }), example: prose(found) };
+      return { expected: describeAssertion({ ...assertion, text: written(assertion.text) }), example: prose(found) };
     case 'bodyMatches':
-      return { expected: describeAssertion({ ...assertion, regex: prose(assertion.regex) }), example: prose(found) };
+      return { expected: describeAssertion({ ...assertion, regex: written(assertion.regex) }), example: prose(found) };
     case 'expression':
       return {
-        expected: describeAssertion({ ...assertion, expect: prose(maskExpression(assertion.expect)) }),
+        expected: describeAssertion({ ...assertion, expect: written(maskExpression(assertion.expect)) }),
         example: withPaths(withoutPathTokens(found)),
       };
     case 'jsonPath':
@@ -35,7 +52,7 @@ export function maskFailure(assertion: Assertion, found: string): Pick<Assertion
       const wanted = assertion.expected ?? null;
       const subject = 'path' in assertion ? assertion.path : assertion.header;
       const isCredential = [subject, ...(wanted?.match(/\$\{[\w.-]+\}/g) ?? [])].some(namesCredential);
-      const shown = (text: string): string => (isCredential ? mask.value('', text) : withPaths(text));
+      const shown = (text: string): string => (isCredential ? mask.value('', text) : written(withPaths(text)));
       const masked = 'path' in assertion ? { ...assertion, path: maskExpressionsIn(assertion.path) } : assertion;
       return {
         expected: describeAssertion(wanted === null ? masked : { ...masked, expected: shown(wanted) }),

@@ -18,7 +18,7 @@ const keysByRule: Readonly<Partial<Record<Rule, string>>> = {
   proxy: 'proxy',
   header: 'headers',
   body: 'body content.text with default',
-  expected: 'expected',
+  expected: 'expected assertions.text assertions.regex',
   expression: 'expression expect condition in until where when record',
   secret: 'password token clientSecret',
 };

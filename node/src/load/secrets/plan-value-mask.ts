@@ -38,7 +38,7 @@ export class PlanValueMask {
       case 'header':
         return this.header(subject, text);
       case 'expected':
-        return name === '' ? this.prose(text) : this.value(name, text);
+        return name === '' ? this.expected(text) : this.value(name, text);
       case 'value':
         return /^(?:true|false|null)$/.test(text) && name === '' ? text : this.value(name, text);
       case 'proxy':
@@ -64,6 +64,13 @@ export class PlanValueMask {
   prose(text: string, rules: 'sent' | 'text' = 'sent'): string {
     const masked = text.replace(url, (found) => this.url(found));
     return this.#learning((mask) => mask[rules](masked));
+  }
+
+  /** Masks what an assertion expects. A report hides long random words in a response, so they must not show here. */
+  expected(text: string, rules: 'sent' | 'text' = 'sent'): string {
+    const mask = new TrafficMask();
+    mask.learnRandomWords(text);
+    return outsideVariables(this.prose(text, rules), mask);
   }
 
   /** Hides everything but the variables, which hold no secrets themselves. */

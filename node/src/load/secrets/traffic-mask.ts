@@ -87,12 +87,23 @@ export class TrafficMask {
     }
   }
 
+  /** Learns the words that `excerpt` would hide, for a text in which a token has no name. */
+  learnRandomWords(text: string): void {
+    for (const [word] of this.#randomWords(text)) this.#add(word);
+  }
+
+  /** Learns the tokens in the path of a URL, as that of a webhook or a one-time link has. */
+  learnPath(url: string): void {
+    this.learnRandomWords(URL.parse(url, 'http://host')?.pathname ?? '');
+  }
+
   /** Takes and returns a line such as `Authorization: Bearer ***`. */
   header(line: string): string {
     const colon = line.indexOf(':');
     const name = line.slice(0, colon).toLowerCase();
-    if (!isCredentialHeader(name)) return this.text(line);
     const value = line.slice(colon + 1).trim();
+    if (name === 'location') this.learnPath(value);
+    if (!isCredentialHeader(name)) return this.text(line);
     const hide = (secret: string): string => {
       this.#add(secret);
       return secret === '' ? '' : hidden;
@@ -134,10 +145,7 @@ export class TrafficMask {
     let masked = '';
     for (const length of excerptLengths) {
       const start = text.length > length ? `${text.slice(0, length)}...` : text;
-      const random = matchesIn(start, /(?<!%\w?)[\w+~-]{20,}/g).filter(
-        ([word]) => isRandom(word) && !uuid.test(word) && !isInstanceName(word) && !this.host.includes(word),
-      );
-      masked = this.#masked(start, false, random.map(placeOf));
+      masked = this.#masked(start, false, this.#randomWords(start).map(placeOf));
       if (text.length <= length || masked.replace(/\s+/g, ' ').length > shownLength) break;
     }
     return masked;
@@ -160,6 +168,12 @@ export class TrafficMask {
       this.#add(text[to] === '@' ? found.slice(found.indexOf(':') + 1) : found);
     }
     return hidePlaces(text, [...places, ...more, ...this.#knownPlaces(text)]);
+  }
+
+  #randomWords(text: string): readonly RegExpExecArray[] {
+    return matchesIn(text, /(?<!%\w?)[\w+~-]{20,}/g).filter(
+      ([word]) => isRandom(word) && !uuid.test(word) && !isInstanceName(word) && !this.host.includes(word),
+    );
   }
 
   #knownPlaces(text: string): readonly Place[] {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import type { Mask } from '../mask.ts';
 import { clip } from '../../../lib/text/clip.ts';
 import { cssSelectorProblem } from '../../syntax/values/css-selector.ts';
 import { isHeaderName } from '../../syntax/values/headers.ts';
@@ -29,7 +30,7 @@ const xpath = (description: string): z.ZodType<string, string> =>
   });
 
 /** rules.ts compiles the expressions, because the limit on their number applies to the whole plan. */
-const regex = (description: string): z.ZodString => plainText('a regular expression', description);
+const regex = (description: string, mask?: Mask): z.ZodString => plainText('a regular expression', description, mask);
 
 const headerName = (description: string): z.ZodType<string, string> =>
   checkedText({ title: 'a header name', description }, (name) =>
@@ -174,16 +175,14 @@ export const assertionSchema = z
     }),
     z.strictObject({
       type: z.literal('bodyContains'),
-      text: z
-        .string()
-        .min(1)
-        .meta({ title: 'text', description: 'Text that the body must contain. Letter case matters. Template.' }),
+      text: plainText('text', 'Text that the body must contain. Letter case matters. Template.', 'expected').min(1),
       ...negatable,
     }),
     z.strictObject({
       type: z.literal('bodyMatches'),
       regex: regex(
         'Must match somewhere in the body. RE2 syntax, without lookaround or backreferences. Template, whose values match literally.',
+        'expected',
       ),
       ...negatable,
     }),
