@@ -4,7 +4,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { createSecureServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { serveCatalog } from '../../examples/shop/grpc.ts';
@@ -89,9 +90,8 @@ it('a POST with a token runs, and becomes a plan that sends the same after one r
   const { stderr } = await tutti(['init', ...args, '--out', plan], settings);
   expect(stderr).toContain(`tutti run ${plan} --pass-env SHOP_TOKEN\n`);
   const text = readFileSync(plan, 'utf8');
-  expect(resolve(folder, /^# yaml-language-server: \$schema=(.*)/.exec(text)![1]!)).toBe(
-    resolve('docs/plan.schema.json'),
-  );
+  const schema = new URL(/^# yaml-language-server: \$schema=(.*)/.exec(text)![1]!, pathToFileURL(plan));
+  expect(readFileSync(schema, 'utf8')).toBe(readFileSync('docs/plan.schema.json', 'utf8'));
   expect([(await tutti(['init', '--out', plan])).code, readFileSync(plan, 'utf8')]).toEqual([104, text]);
 
   const advice = /add (.*)/.exec((await tutti(['try', plan], settings)).stderr)![1]!.split(' ');

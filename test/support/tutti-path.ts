@@ -1,4 +1,4 @@
-import { cpSync } from 'node:fs';
+import { cpSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import manifest from '../../package.json' with { type: 'json' };
 
@@ -19,5 +19,7 @@ export function layOutPackage(folder: string): readonly string[] {
       recursive: true,
       filter: (from) => !/examples.*node_modules/.test(from),
     });
+  // Users install the drivers of other storages beside the package.
+  symlinkSync(join(clone, 'node_modules'), join(folder, 'node_modules'));
   return [process.execPath, join(clone, 'scripts/bundle.mjs'), join(folder, 'node/dist')];
 }
