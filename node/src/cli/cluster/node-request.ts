@@ -185,10 +185,5 @@ function errorOf(status: number, answer: object | null): TuttiError | null {
   if (Object.hasOwn(errorCodes, code) && code !== 'INTERNAL') return new TuttiError(code as ErrorCode, message);
   // The code exists only in the HTTP API or in another version, or it is INTERNAL: a bug in the node is not a bug in
   // this command.
-  return new TuttiError('PEER_FAILED', `the server answered ${status} ${code}: ${message}`, { cause: { code } });
-}
-
-/** Returns the code in a node's response if only the HTTP API has it, such as BAD_REQUEST, and otherwise null. */
-export function apiCodeOf({ code, cause }: TuttiError): string | null {
-  return code === 'PEER_FAILED' ? ((cause as { readonly code?: string } | undefined)?.code ?? null) : null;
+  return new TuttiError('PEER_FAILED', `the server answered ${status} ${code}: ${message}`);
 }
