@@ -183,6 +183,7 @@ function readEntry(raw: unknown, number: number): Entry {
   const url = new URL(textOf(request.url).replace(/^ws/i, 'http'));
   const body = opensSocket(status) ? null : bodyOf(recordOf(request.postData), headers);
   const [text, mimeType] = [textOf(content.text), textOf(content.mimeType)];
+  let decoded: string | undefined;
   const responseHeaders = fieldsOf(response.headers);
   if (headerOf(responseHeaders, 'location') === undefined)
     responseHeaders.push({ name: 'location', value: textOf(response.redirectURL) });
@@ -200,7 +201,7 @@ function readEntry(raw: unknown, number: number): Entry {
       status,
       headers: responseHeaders,
       mimeType,
-      text: () => (content.encoding === 'base64' ? Buffer.from(text, 'base64').toString() : text),
+      text: () => (decoded ??= content.encoding === 'base64' ? Buffer.from(text, 'base64').toString() : text),
     },
     isNavigation: destination === '' ? asksForPage : destination === 'document',
     isHttp2: [request, response].some(({ httpVersion }) => /^(?:h|http\/)[23]/i.test(textOf(httpVersion))),

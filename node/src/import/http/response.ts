@@ -29,17 +29,26 @@ export interface ParsedBody {
   /** Undefined if the body is not JSON. Long numbers are `Unquoted`. */
   readonly json: unknown;
   readonly html: HtmlDocument | null;
+  /** All elements of `html`, in the order of the page. */
+  readonly elements: readonly HtmlElement[];
+  /** What selectors have found in `html`, because many values of a list are checked with the same one. */
+  readonly selected: Map<string, readonly string[]>;
 }
 
 /** Caches only the latest bodies: a parsed page takes many times its size, and a recording can have a thousand. */
 const parsed = new Map<Response['text'], ParsedBody>();
-const maxParsed = 16;
+const [minParsed, maxParsedLength] = [16, 8_000_000];
+let parsedLength = 0;
 
 export function bodyOf(response: Response): ParsedBody {
   const body = parsed.get(response.text) ?? parseBody(response);
-  parsed.delete(response.text);
+  if (!parsed.delete(response.text)) parsedLength += body.text.length;
   parsed.set(response.text, body);
-  if (parsed.size > maxParsed) parsed.delete(parsed.keys().next().value!);
+  for (const [oldest, { text }] of parsed) {
+    if (parsedLength <= maxParsedLength || parsed.size <= minParsed) break;
+    parsed.delete(oldest);
+    parsedLength -= text.length;
+  }
   return body;
 }
 
@@ -47,7 +56,8 @@ function parseBody(response: Response): ParsedBody {
   const text = response.text();
   const json = parseResponseJson(text);
   const isHtml = json === undefined && response.mimeType.includes('html') && text.includes('<');
-  return { text, json, html: isHtml ? new HtmlDocument(text) : null };
+  const html = isHtml ? new HtmlDocument(text) : null;
+  return { text, json, html, elements: html?.elements('*') ?? [], selected: new Map() };
 }
 
 /** The built-in parser is much faster, but rounds long numbers. */

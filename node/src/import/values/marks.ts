@@ -54,7 +54,10 @@ export function patternOf(text: string): RegExp {
       return `(?:${escapeRegex(gap)}|${escapeRegex(encodeURIComponent(gap.toWellFormed()))})?`;
     return /^[ _-]$/.test(gap) ? space : `(?:${escaped}|[^\\p{L}\\p{N}]){0,${3 * gap.length}}`;
   });
-  return new RegExp(String.raw`(?:(?<![\p{L}\p{N}])|(?<=${escaped}|\\n))${source}(?![\p{L}\p{N}])`, 'giu');
+  // A pattern that begins with letters is found many times faster, so it looks back only after its first word.
+  const [first] = /^[a-z\d]*/i.exec(text)!;
+  const start = String.raw`${first}(?<=(?:(?<![\p{L}\p{N}])|${escaped}|\\n)${first})`;
+  return new RegExp(String.raw`${start}${source.slice(first.length)}(?![\p{L}\p{N}])`, 'giu');
 }
 
 /** Returns a part of a text that no encoding changes. Looking for it is much faster than matching the pattern. */
@@ -79,7 +82,7 @@ export class Marks {
   /** Words in addresses that may name an item. They get a mark only if users turn out to share that item. */
   readonly possibleNames: TypedText[] = [];
   readonly #names = new Names();
-  readonly #patterns = new Map<Mark, RegExp>();
+  readonly #patterns = new Map<Mark, { readonly word: string; readonly pattern: RegExp }>();
 
   get all(): readonly Mark[] {
     return [...this.#patterns.keys()];
@@ -97,7 +100,7 @@ export class Marks {
     if (known !== undefined) return Object.assign(known, { isOn: known.isOn || typed.isOn });
     const word = wordsOf(typed.field).findLast((each) => /^[a-z]/.test(each)) ?? 'text';
     const mark = { ...typed, variable: this.#names.variable(`${word} mark`) };
-    this.#patterns.set(mark, patternOf(typed.text));
+    this.#patterns.set(mark, { word: longestWordOf(typed.text).toLowerCase(), pattern: patternOf(typed.text) });
     return mark;
   }
 
@@ -105,8 +108,8 @@ export class Marks {
   find(text: string): readonly Occurrence[] {
     const lower = text.toLowerCase();
     const found = [...this.#patterns]
-      .filter(([mark]) => lower.includes(longestWordOf(mark.text).toLowerCase()))
-      .flatMap(([mark, pattern]) =>
+      .filter(([, { word }]) => lower.includes(word))
+      .flatMap(([mark, { pattern }]) =>
         Array.from(text.matchAll(pattern), ({ 0: value, index }) => ({ mark, index, value })),
       );
     let end = 0;

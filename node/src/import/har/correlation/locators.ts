@@ -1,3 +1,4 @@
+import { getOrAdd } from '../../../lib/collections.ts';
 import { bodyOf, cookiesSetBy, type Response } from '../../http/response.ts';
 import { jsonPathOf, listOf, recordOf, textOf, Unquoted } from '../../text/json.ts';
 import { celText, escapeRegex, literal, percentDecoded, placeholder } from '../../text/templates.ts';
@@ -37,7 +38,12 @@ export function byJsonPath(path: JsonPath): Locator {
 
 export const byCss = (css: string, attribute: string, pick?: 'last'): Locator => ({
   extraction: { type: 'css', css: literal(css), attribute, ...(pick && { pick }) },
-  read: (response) => (bodyOf(response).html?.find(css, attribute, 'all') ?? []).slice(pick ? -1 : 0),
+  read(response) {
+    const { html, selected } = bodyOf(response);
+    return getOrAdd(selected, `${attribute} ${css}`, () => html?.find(css, attribute, 'all') ?? []).slice(
+      pick ? -1 : 0,
+    );
+  },
 });
 
 const onlyWord = /^"?([\w-]+)"?\s*$/;

@@ -55,10 +55,10 @@ const isAddress = (text: string): boolean => text.length < 4096 && /^(?:https?:\
 /** Lists the mentions of the wanted values in a response, the most reliable first. */
 export function mentionsIn(response: Response, request: Request, wanted: ReadonlySet<string>): readonly Mention[] {
   const scan = new Scan(response, request, wanted);
-  const { text, json, html } = bodyOf(response);
+  const { text, json, html, elements } = bodyOf(response);
   if (json !== undefined) scan.json(json, []);
   scan.headers();
-  html?.elements('*').forEach((element, at) => scan.element(element, at));
+  elements.forEach((element, at) => scan.element(element, at));
   if (json === undefined && html === null) scan.text(text, 0, text.length);
   else if (html !== null)
     for (const { 0: script, index } of text.matchAll(/<script\b(?:[^<]|<(?!\/script))*/gi))
@@ -231,7 +231,7 @@ class Scan {
 
   #inHtml(at: number, attribute: string, text: string, part: Part | null): Omit<Found, 'kind' | 'isListed'> {
     const response = this.#response;
-    const element = (): HtmlElement => bodyOf(response).html!.elements('*')[at]!;
+    const element = (): HtmlElement => bodyOf(response).elements[at]!;
     const narrow = (whole: Locator): Locator => (part === null ? whole : narrowed(whole, text, part));
     const locators = (pick?: 'last'): readonly Locator[] =>
       selectorsOf(element(), attribute, part).map((css) => narrow(byCss(css, attribute, pick)));
