@@ -41,6 +41,7 @@ export class IdSources {
   /** The sources that `links` declare, by `linkKey`. */
   readonly #links = new Map<string, IdSource>();
   readonly #creatorsByNoun: ReadonlyMap<string, readonly Operation[]>;
+  readonly #readersByShape: ReadonlyMap<string, readonly Operation[]>;
   readonly #members = new Map<Operation, readonly Member[]>();
 
   constructor(document: ApiDocument, operations: readonly Operation[]) {
@@ -50,6 +51,8 @@ export class IdSources {
     const nounOfOperation = (each: Operation): string => nounOf(collectionOf(each));
     const creators = operations.filter((each) => each.method === 'POST' && nounOfOperation(each) !== '');
     this.#creatorsByNoun = groupBy(creators, nounOfOperation);
+    const readers = operations.filter(({ method }) => method === 'GET');
+    this.#readersByShape = groupBy(readers, ({ path }) => shapeOf(path));
   }
 
   has(operation: Operation): boolean {
@@ -85,9 +88,7 @@ export class IdSources {
       this.#givesSameKind(producer, collection),
     );
     // The items of a list belong to other users, so only GET operations may use their ids.
-    const lists = this.#operations.filter(
-      (each) => method === 'GET' && each.method === 'GET' && shapeOf(each.path) === collection,
-    );
+    const lists = method === 'GET' ? (this.#readersByShape.get(collection) ?? []) : [];
     const isOwn = (producer: Operation): boolean => isFirst && wanted.isLast && collectionOf(producer) === collection;
     return [
       linked,

@@ -182,6 +182,8 @@ function numbers(schema: Schema, nth: number): readonly number[] {
       return Number.isInteger(value) ? value + 0 : Number(value.toPrecision(12));
     }),
   );
-  const fitting = [...new Set([...all, start])].filter((value) => numberViolation(schema, value) === null);
+  const fitting: number[] = [];
+  for (const value of new Set([...all, start]))
+    if (numberViolation(schema, value) === null && fitting.push(value) > nth) break;
   return [...fitting.slice(nth, nth + 1), ...fitting.slice(0, 1), start];
 }

@@ -14,9 +14,12 @@ const keywordsOfType = {
 /** A schema with its references resolved and one option of each `oneOf` chosen. A value must satisfy all parts. */
 export class Schema {
   readonly parts: readonly Fields[];
+  /** The type that all parts allow, preferably not `null`. Empty if the schema has no type. */
+  readonly type: string;
 
   private constructor(parts: readonly Fields[]) {
     this.parts = parts;
+    this.type = this.#sharedType();
   }
 
   /**
@@ -69,15 +72,14 @@ export class Schema {
     return [Math.max(0, ...this.numbers(`min${of}`)), Math.min(...this.numbers(`max${of}`))];
   }
 
-  /** The type that all parts allow, preferably not `null`. Empty if the schema has no type. */
-  get type(): string {
+  #sharedType(): string {
     const lists = this.all('type').map((type) => [type].flat().map(textOf));
     const allows = (list: readonly string[], type: string): boolean =>
       list.includes(type) || (type === 'integer' && list.includes('number'));
     const shared = lists.flat().filter((type) => lists.every((list) => allows(list, type)));
-    const [implied = ''] =
-      Object.entries(keywordsOfType).find(([, keywords]) => keywords.some((each) => this.all(each).length > 0)) ?? [];
-    return shared.find((type) => type !== 'null') ?? shared[0] ?? lists[0]?.[0] ?? implied;
+    const implied = (): string | undefined =>
+      Object.entries(keywordsOfType).find(([, keywords]) => keywords.some((each) => this.all(each).length > 0))?.[0];
+    return shared.find((type) => type !== 'null') ?? shared[0] ?? lists[0]?.[0] ?? implied() ?? '';
   }
 
   get isNumeric(): boolean {
