@@ -34,6 +34,8 @@ const ownName =
   /^(\d{4}-\d\d-\d\dT\d{6}\.\d{3}Z-[\w-]*(?:\.partial)?)(\.json\.gz|\.summary|\.running|\.[\da-f-]{36}\.tmp)$/;
 /** A temporary or orphaned file of this age is safe to delete, because no process is still writing it. */
 const abandonedMs = 3_600_000;
+/** Reading several summaries at once saves wake-ups, and so few leave threads free for the syncs of a node's log. */
+const summariesAtOnce = 12;
 
 /** `bytes` is the size of the result file. It lets a list notice that the file was truncated. */
 const summaryShape = z.object({ bytes: z.number(), run: keptRunShape.transform(fromOlderSummary) });
@@ -111,9 +113,12 @@ export class History {
       problems.push(`${this.folder}: cannot be read: ${(error as Error).message}`);
       return [];
     });
-    for (const key of keys) {
+    const saved: (KeptRun | null)[] = [];
+    for (let at = 0; at < keys.length; at += summariesAtOnce)
+      saved.push(...(await Promise.all(keys.slice(at, at + summariesAtOnce).map((key) => this.#savedSummary(key)))));
+    for (const [at, key] of keys.entries()) {
       try {
-        runs.push(await this.#summaryOf(key));
+        runs.push(saved[at] ?? (await this.#summaryOf(key)));
       } catch (error) {
         // Another process may have deleted the run in the meantime.
         if ((await sizeOf(this.#path(key))) !== null) problems.push((error as Error).message);
@@ -193,11 +198,14 @@ export class History {
 
   /** The summary file is only a cache. If it is missing, damaged or out of date, this reads the result instead. */
   async #summaryOf(key: string): Promise<KeptRun> {
+    return (await this.#savedSummary(key)) ?? summarize(await this.open(key), key, timeOf(key));
+  }
+
+  async #savedSummary(key: string): Promise<KeptRun | null> {
     const saved = await readFile(this.#path(key, summaryEnd), 'utf8')
       .then((json) => summaryShape.parse(JSON.parse(json)))
       .catch(() => null);
-    if (saved?.bytes === (await sizeOf(this.#path(key)))) return { ...saved.run, key };
-    return summarize(await this.open(key), key, timeOf(key));
+    return saved?.bytes === (await sizeOf(this.#path(key))) ? { ...saved.run, key } : null;
   }
 
   async #keep(key: string, build: BuildReport): Promise<void> {

@@ -1,3 +1,4 @@
+import { groupBy } from '../../lib/collections.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { clip } from '../../lib/text/clip.ts';
@@ -104,9 +105,8 @@ export type Trend = readonly [KeptRun, KeptRun, ...KeptRun[]];
 
 /** Returns a trend for each test that has at least two runs with responses. The most recently run test comes first. */
 export function trendsOf(runs: readonly KeptRun[]): readonly Trend[] {
-  const bySeries = new Map<string, readonly KeptRun[]>();
-  for (const run of runs)
-    if (run.series !== null && run.response.count > 0)
-      bySeries.set(run.series, [run, ...(bySeries.get(run.series) ?? [])]);
-  return [...bySeries.values()].filter((series): series is Trend => series.length > 1);
+  const measured = runs.filter(({ series, response }) => series !== null && response.count > 0);
+  return [...groupBy(measured, ({ series }) => series).values()]
+    .map((series): readonly KeptRun[] => series.reverse())
+    .filter((series): series is Trend => series.length > 1);
 }
