@@ -79,6 +79,14 @@ it('docs/reference/api.md names every route of a node', slow, async () => {
   expect(named.filter((route) => !page.includes(route))).toEqual([]);
 });
 
+it('the benchmark of calls has each route of a node and of tutti run --open', slow, async () => {
+  const benchmark = readFileSync('test/bench/calls/parts.ts', 'utf8');
+  const routes = [...(await routesOf(() => startNode(false))), ...(await routesOf(startStandalone))]
+    .filter(([method]) => method !== 'HEAD')
+    .map(([method, path]) => `'${method} ${path.replace('icon.svg', '*')}'`);
+  expect(routes.filter((route) => !benchmark.includes(route))).toEqual([]);
+});
+
 describe('with a token', slow, () => {
   const page = ['/', '/page/icon.svg'];
   const probes = ['/health', '/health/cluster', '/ready'];
