@@ -1,5 +1,4 @@
-import { Counter, Gauge, Registry } from 'prom-client';
-import { mapTexts, visibleLines } from '../../lib/escape/terminal.ts';
+import { visibleLines } from '../../lib/escape/terminal.ts';
 import { type Histogram, middleOf } from '../../load/measure/histogram/histogram.ts';
 
 interface MetricOf<Type, Each> {
@@ -27,18 +26,13 @@ export interface TimeSample {
   readonly timesUs: Histogram;
 }
 
-/** A line of the page. The lines of a histogram have names of their own, which end in `_bucket`, `_sum` or `_count`. */
-interface Line extends Sample {
-  readonly metricName?: string;
-}
-
 export interface PageOptions {
   readonly maxBytes: number;
   /** Lets the process do other work. It is called after each piece of samples, which takes a few milliseconds. */
   readonly pause: () => Promise<unknown>;
 }
 
-const samplesPerPiece = 200;
+const bytesPerPiece = 50_000;
 
 /** The upper bounds of the buckets, from 1 ms to 75 s. Each is at most one and a half times the one before. */
 export const boundsUs = [1e3, 1e4, 1e5, 1e6, 1e7].flatMap((us) =>
@@ -78,17 +72,24 @@ async function render(
   metric: Metric,
   { maxBytes, pause }: PageOptions,
 ): Promise<{ readonly text: string; readonly bytes: number } | null> {
-  let text = '';
-  let bytes = 0;
-  for (const piece of piecesOf(metric.type === 'histogram' ? linesOf(metric) : metric.samples)) {
-    const next = await format(metric, piece);
-    // Every piece begins with the metric's HELP and TYPE lines, but a page may contain them only once.
-    const added = text === '' ? next : next.slice(next.indexOf('\n', next.indexOf('\n') + 1) + 1);
-    bytes += new TextEncoder().encode(added).length;
+  const { name, help, type } = metric;
+  let text = `# HELP ${name} ${escaped(help)}\n# TYPE ${name} ${type}\n`;
+  let bytes = Buffer.byteLength(text);
+  let pausedAtBytes = 0;
+  for (const sample of metric.samples) {
+    const labels = Object.entries(sample.labels).map(
+      ([label, value]) => `${label}="${escaped(visibleLines(value)).replaceAll('"', '\\"')}"`,
+    );
+    const lines = 'value' in sample ? lineOf(name, labels, sample.value) : linesOf(name, labels, sample.timesUs);
+    bytes += Buffer.byteLength(lines);
     if (bytes > maxBytes) return null;
-    text += added;
-    if (piece.length > 0) await pause();
+    text += lines;
+    if (bytes - pausedAtBytes < bytesPerPiece) continue;
+    pausedAtBytes = bytes;
+    await pause();
   }
+  if (bytes > maxBytes) return null;
+  await pause();
   return { text, bytes };
 }
 
@@ -103,49 +104,18 @@ export function countsInBounds(timesUs: Histogram): readonly number[] {
   return counts;
 }
 
-function* linesOf({ name, samples }: HistogramMetric): IterableIterator<Line> {
-  for (const { labels, timesUs } of samples) {
-    // A standalone run adds to its histograms while the page is being written, so everything is read at once.
-    const { count, sum } = timesUs;
-    const counts = countsInBounds(timesUs);
-    let value = 0;
-    for (const [index, boundUs] of boundsUs.entries()) {
-      value += counts[index]!;
-      yield { metricName: `${name}_bucket`, labels: { ...labels, le: String(boundUs / 1e6) }, value };
-    }
-    yield { metricName: `${name}_bucket`, labels: { ...labels, le: '+Inf' }, value: count };
-    yield { metricName: `${name}_sum`, labels, value: sum / 1e6 };
-    yield { metricName: `${name}_count`, labels, value: count };
-  }
+/** Writes a histogram at once, because a standalone run adds to it while the page is being written. */
+function linesOf(name: string, labels: readonly string[], timesUs: Histogram): string {
+  let below = 0;
+  const buckets = countsInBounds(timesUs).map((count, at) => {
+    const bound = at < boundsUs.length ? boundsUs[at]! / 1e6 : '+Inf';
+    return lineOf(`${name}_bucket`, [...labels, `le="${bound}"`], (below += count));
+  });
+  const totals = [lineOf(`${name}_sum`, labels, timesUs.sum / 1e6), lineOf(`${name}_count`, labels, timesUs.count)];
+  return [...buckets, ...totals].join('');
 }
 
-/** Yields at least one piece, which is empty if there are no samples. */
-function* piecesOf(samples: Iterable<Line>): IterableIterator<readonly Line[]> {
-  let piece: Line[] = [];
-  for (const sample of samples) {
-    if (piece.length === samplesPerPiece) {
-      yield piece;
-      piece = [];
-    }
-    piece.push(sample);
-  }
-  yield piece;
-}
+const lineOf = (name: string, labels: readonly string[], value: number): string =>
+  `${name}${labels.length > 0 ? `{${labels.join()}}` : ''} ${value}\n`;
 
-/** prom-client escapes what the format itself requires: quotes, backslashes and line breaks. */
-function format({ type, name, help, labelNames }: Metric, samples: readonly Line[]): Promise<string> {
-  const registry = new Registry();
-  const options = { name, help, labelNames, registers: [registry] };
-  if (type === 'histogram') {
-    // prom-client's own histogram takes only single values, but its registry writes any object that has `get`.
-    const values = samples.map((line) => ({ ...line, labels: mapTexts(line.labels, visibleLines) }));
-    registry.registerMetric({ name, get: () => ({ name, help, type, values }) } as unknown as Gauge);
-  } else if (type === 'counter') {
-    const counter = new Counter(options);
-    for (const { labels, value } of samples) counter.inc(mapTexts(labels, visibleLines), value);
-  } else {
-    const gauge = new Gauge(options);
-    for (const { labels, value } of samples) gauge.set(mapTexts(labels, visibleLines), value);
-  }
-  return registry.metrics();
-}
+const escaped = (text: string): string => text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n');

@@ -1,4 +1,3 @@
-import { Registry } from 'prom-client';
 import { type Metric, type PageOptions, renderPage, type Labels } from './metrics-page.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { runMetrics } from './run-metrics.ts';
@@ -38,7 +37,7 @@ export async function renderMetrics(
     pages.push(await renderPage(runMetrics(report, options.measured), { maxBytes, pause }, omittedMetrics));
   if (cluster !== null)
     pages.push(await renderPage(clusterMetrics(cluster), { maxBytes: Infinity, pause }, omittedMetrics));
-  return { contentType: Registry.PROMETHEUS_CONTENT_TYPE, text: pages.join('\n') };
+  return { contentType: 'text/plain; version=0.0.4; charset=utf-8', text: pages.join('\n') };
 }
 
 /** Returns all metrics for this run and this node. The reference documentation is generated from them. */
