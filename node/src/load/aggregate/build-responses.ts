@@ -16,6 +16,7 @@ import { baselineBinsOf } from '../judge/baseline/index.ts';
 import { isMeasured } from '../plan/metrics.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { ResponseChange, RunReport, StepResponses } from '../result/schema/report.ts';
+import { onlyLoadIn } from './course-subjects.ts';
 import { summaryOf } from './report-summary.ts';
 
 interface PlacedStep extends ObservedStep {
@@ -121,11 +122,8 @@ function mostUsersOf(input: ReportInput, scenario: number): number {
   const { users, schedule } = loadOf(input, scenario);
   if (users === null) return 0;
   const { loads, run } = input.timeline;
-  const ofLoad = loads?.[schedule?.index ?? 0]?.map((span) => span.users / (span.to - span.from));
-  return Math.max(
-    users,
-    ...(ofLoad ?? run.map(({ from, to, iterations }) => (iterations?.inFlight ?? 0) / (to - from))),
-  );
+  const spans = loads?.[schedule?.index ?? 0] ?? run.map(onlyLoadIn);
+  return Math.max(users, ...spans.map((span) => span.users / (span.to - span.from)));
 }
 
 /** Adds the changes, and once the run has ended, the responses of each step. */

@@ -122,9 +122,10 @@ export function slowShareOfFailures(input: ReportInput, load = -1): number {
   return responseUs.countAbove(minProxyTimeoutUs) / responseUs.count;
 }
 
-function onlyLoadIn({ from, to, iterations }: Span): LoadSpan {
-  const { started = 0, dropped = 0, inFlight = 0 } = iterations ?? {};
-  return { from, to, started, dropped, inFlight, users: inFlight };
+/** Nodes up to 0.9.0 count no users of a single load, so the iterations in flight stand in for them. */
+export function onlyLoadIn({ from, to, iterations }: Span): LoadSpan {
+  const { started = 0, dropped = 0, inFlight = 0, users = inFlight } = iterations ?? {};
+  return { from, to, started, dropped, inFlight, users };
 }
 
 function rowsOf(input: ReportInput, report: Pick<RunReport, 'scenarios'>): readonly Row[] {

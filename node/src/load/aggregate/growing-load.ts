@@ -30,7 +30,7 @@ export function rampOf(input: ReportInput, timelines: Timelines, thresholds: Ram
 
 /** Returns null if no load grew, either as planned or by a change during the run. */
 function growingLoadOf(input: ReportInput, { timeline = [] }: Timelines): GrowingLoad | null {
-  const { loadChanges, loads = [], plan, run, users } = input;
+  const { loadChanges, loads = [], plan, run } = input;
   const { load, workers = null } = plan;
   const changesOf = (name: string): readonly Change[] =>
     loadChanges.filter((each) => loads.length === 1 || each.load === name);
@@ -39,17 +39,17 @@ function growingLoadOf(input: ReportInput, { timeline = [] }: Timelines): Growin
   const hasGrown = loads.length > 0 ? growing.length > 0 : load !== undefined && grows({ load, workers }, loadChanges);
   if (!hasGrown) return null;
   const parts = loads.map((each) => partOf(input, each, timeline));
-  const activity = timeline.map(({ fromMs, toMs, started, dropped, inFlight }) => {
+  const activity = timeline.map(({ fromMs, toMs, started, dropped, inFlight, users = inFlight }) => {
     const time = { fromMs, toMs };
     // The periods of several loads may be wider than those of the run.
     const ofLoads = parts.map((part) => (rateIn(during(part.activity, time), 'surplus') || 0) * secondsOf(time));
     const surplus = parts.length > 0 ? sum(ofLoads) : surplusOf(input, 0, time, started + dropped);
-    return { ...time, started, users: inFlight, surplus };
+    return { ...time, started, users, surplus };
   });
   return {
     fromMs: 0,
     toMs: run.durationMs,
-    isClosed: loads.length === 0 && users !== null,
+    isClosed: loads.length === 0 && input.users !== null,
     activity,
     requests: timeline,
   };

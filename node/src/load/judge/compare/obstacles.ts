@@ -51,8 +51,8 @@ export function hadNoMoreLoad(slower: RunReport, other: RunReport): boolean {
 
 /** Returns the most users or the highest offered rate, or NaN if the result has no timeline. */
 function peakLoad({ books, timeline = [] }: RunReport): number {
-  const loads = timeline.map(({ started, dropped, inFlight, fromMs, toMs }) =>
-    books.plannedUserMs === null ? (started + dropped) / (toMs - fromMs) : inFlight,
+  const loads = timeline.map(({ started, dropped, inFlight, users = inFlight, fromMs, toMs }) =>
+    books.plannedUserMs === null ? (started + dropped) / (toMs - fromMs) : users,
   );
   return loads.length === 0 ? NaN : Math.max(...loads);
 }
