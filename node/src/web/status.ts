@@ -24,17 +24,6 @@ export function isOutOfDate({ view, lost }: Connection): boolean {
   return view?.run?.report.run.ended === null && (lost !== null || hasNoLeader(view));
 }
 
-/**
- * Describes the current load. The report describes the planned load, which still applies if only the duration changed.
- */
-export function loadText({ load, report }: LiveRun): string | undefined {
-  const { loads = [] } = report;
-  if (loads.length > 1) return `${loads.length} loads`;
-  if (report.loadChanges.length === 0 || load.isAsPlanned) return report.run.load;
-  const rate = `${Number(load.ratePerSecond?.toPrecision(6))} iterations/s`;
-  return `changed to ${load.users === null ? rate : formatCounted(load.users, 'user')}`;
-}
-
 /** An urgent message. Screen readers announce only the title, because the detail changes every second. */
 export interface Alert {
   readonly title: string;

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { loadText } from '../../../node/src/load/figures/run.ts';
 import type { LiveRun, LiveView } from '../../../node/src/load/result/progress.ts';
-import { alertOf, type Connection, isOutOfDate, loadText } from '../../../node/src/web/status.ts';
+import { alertOf, type Connection, isOutOfDate } from '../../../node/src/web/status.ts';
 
 /** A run whose steps had these numbers of responses in the last five seconds. 159 requests of each are waiting. */
 function runWith(responses: Record<string, number>, { silentMs = 0, ended = null as string | null } = {}): LiveRun {

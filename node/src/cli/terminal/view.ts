@@ -1,7 +1,7 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import type { TimeName } from '../../load/figures/times.ts';
 import { type Failures, shareText, worstFailures } from '../../load/figures/undiluted.ts';
-import { stageText } from '../../load/figures/run.ts';
+import { loadText, stageText } from '../../load/figures/run.ts';
 import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
 import { formatCount, formatCounted, formatRate, shortTime } from '../../lib/text/format-number.ts';
 import { colorsFor } from '../../report/text/layout.ts';
@@ -59,7 +59,7 @@ function title({ progress: { planName, runId }, live }: ViewInput, width: number
     live ? profileText(live.report.run) : undefined,
     live?.report.run.target,
     labelledId(live?.report.run ?? { id: runId }),
-    live?.report.run.load,
+    live ? loadText(live) : undefined,
   ].filter((part) => part !== undefined);
   const name = planName ?? live?.report.run.planFile ?? 'unnamed plan';
   return [span(clip(name, Math.floor(width / 2)), 'bold'), span(` · ${rest.join(' · ')}`, 'dim')];

@@ -9,7 +9,7 @@ import {
 } from '../../lib/text/format-number.ts';
 import type { NodeReport, RunReport } from '../result/schema/report.ts';
 import { planLimits } from '../plan/limits.ts';
-import type { RunProgress } from '../result/progress.ts';
+import type { LiveRun, RunProgress } from '../result/progress.ts';
 import { clip } from '../../lib/text/clip.ts';
 
 // Formats the rates, the length, the progress and the deviations of a run.
@@ -98,6 +98,17 @@ export function actualLoadText(report: RunReport): string | undefined {
       ? changes.join(' and ')
       : `${changes.length} times, first ${changes[0]!} and last ${changes.at(-1)!}`;
   return [run.load, `changed ${when}`].filter(Boolean).join(', ');
+}
+
+/**
+ * Describes the current load. The report describes the planned load, which still applies if only the duration changed.
+ */
+export function loadText({ load, report }: LiveRun): string | undefined {
+  const { loads = [] } = report;
+  if (loads.length > 1) return `${loads.length} loads`;
+  if (report.loadChanges.length === 0 || load.isAsPlanned) return report.run.load;
+  const rate = `${Number(load.ratePerSecond?.toPrecision(6))} iterations/s`;
+  return `changed to ${load.users === null ? rate : formatCounted(load.users, 'user')}`;
 }
 
 function loadChangeText(report: RunReport): string | null {

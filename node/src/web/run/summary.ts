@@ -1,6 +1,6 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
 import { eventsOf, type Headline, headlineOf, headlineText, overviewOf, timeNotes } from '../../load/judgement.ts';
-import { actualLoadText } from '../../load/figures/run.ts';
+import { actualLoadText, loadText } from '../../load/figures/run.ts';
 import { failedLabel, shareText, worstFailures } from '../../load/figures/undiluted.ts';
 import { caveatOf, describeActual, isFlattered, listedThresholds, outcomeOf } from '../../load/figures/thresholds.ts';
 import type { LiveRun, RecentFigures } from '../../load/result/progress.ts';
@@ -15,7 +15,7 @@ import {
 } from '../../lib/text/format-number.ts';
 import { dateText } from '../charts/plot-data.ts';
 import { eventTone } from '../../report/event-names.ts';
-import { loadText, type ShownRun } from '../status.ts';
+import type { ShownRun } from '../status.ts';
 import { perSecond } from '../../report/series.ts';
 import { card, heading, muted } from '../parts.ts';
 import { labelledId, profileText, titleOf } from '../../report/title.ts';

@@ -33,6 +33,12 @@ function outage(): ViewInput {
 }
 
 describe('the view', () => {
+  it('names the current load in its title after a change', () => {
+    const planned = liveRun(progress(), { loadChanges: [{ fromMs: 4_000, ratePerSecond: 2 }] as never });
+    const live = { ...planned, load: { ...planned.load, ratePerSecond: 2, isAsPlanned: false } };
+    expect(view({ live }).split('\n')[0]).toBe('checkout · r-1 · changed to 2 iterations/s');
+  });
+
   it('shows the usage of each node, or of the busiest where there is little room', () => {
     const used = { ...noUsage, elapsedMs: 1_000, loopDelayUs: 3_000, loopSamples: 2, mostConnections: 70 };
     const nodes = liveRun(progress()).report.nodes.map((node, at) => ({
