@@ -266,7 +266,7 @@ export function caveatOf(threshold: ListedThreshold): string | null {
 
 function defaultCaveat({ actual, condition, limit, passed, isBeyondAllowing }: ListedThreshold): string | null {
   if (passed !== false) return passed && actual! > limit ? 'because a single failure does not decide' : null;
-  if (isBeyondAllowing) return 'and no threshold could let this run pass';
+  if (isBeyondAllowing) return 'no threshold could let this run pass';
   const { step, only } = condition!;
   const scope = step === undefined ? (only ? `only: ${only}, ` : '') : `step: ${JSON.stringify(step)}, `;
   const share = condition!.metric === 'failedRequests' ? actual! : 1;

@@ -92,7 +92,7 @@ describe('by default', () => {
     const steps = `${step('a')}, ${step('b', 'onFailure: continue')}`;
     const advice = [...shownOf(steps).matchAll(/add the threshold (\{.*\})/g)].map(([, each]) => each);
     expect(exitCodeOf(run(textOf(one(steps, `thresholds: [${advice.join()}]`)), failing('b')))).toBe(0);
-    expect(shownOf(step('b'))).toContain('no threshold could let this run pass');
+    expect(shownOf(step('b'))).toMatch(/^ +no threshold could let this run pass$/m);
     expect(shownOf(step('b'))).not.toContain('add the threshold');
   });
 
