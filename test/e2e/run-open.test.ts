@@ -80,8 +80,8 @@ scenarios: [{ name: two, steps: [{ request: { method: GET, path: /a } }, { reque
 
   it('gives the plan only to a page that has the token, and refuses a plan that cannot work', async () => {
     expect((await fetch(`${origin}/plan/text`)).status).toBe(401);
-    const own = await get('/plan/text');
-    expect(await own.json()).toMatchObject({ plan: expect.stringContaining(targetUrl) as string });
+    const own = (await (await get('/plan/text')).json()) as { plan: string };
+    expect(own.plan.split('\n')).toContain(`    "baseUrl": "${targetUrl}",`);
     const checked = await post('/validate', plan().replace('path: /a', 'path: /$iteration'), 'application/yaml');
     expect([checked.status, await checked.text()]).toEqual([400, expect.stringContaining('$iteration')]);
   });

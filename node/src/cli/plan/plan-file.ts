@@ -111,12 +111,14 @@ function overridesForUrl(overrides: PlanOverrides): PlanOverrides {
 /** Parses the plan for a URL, and prints its warnings. Rejects with PLAN_INVALID, which names the options at fault. */
 export async function checkUrlPlan(
   { document, folder, credentials, warnings, origins }: UrlPlan,
-  options: PlanOverrides & PassEnvOptions,
+  options: PlanOverrides & PassEnvOptions & { readonly open?: true },
 ): Promise<GivenPlan> {
   const { describeLoadAndLength, InvalidPlanError } = await import('../../load/parsing.ts');
   const { errorOfOptions } = await import('../url/url-plan.ts');
   const given: typeof options & { readonly credentials: PassedEnv } = { ...options, credentials };
-  const loaded = await parseWith(given, JSON.stringify(document), 'URL', folder).catch((thrown: unknown) => {
+  // Only the page's editor gets an indented text, because a stack would take any other text for a new test.
+  const text = JSON.stringify(document, null, options.open ? 2 : 0);
+  const loaded = await parseWith(given, text, 'URL', folder).catch((thrown: unknown) => {
     throw thrown instanceof InvalidPlanError ? errorOfOptions(thrown.problems, origins) : thrown;
   });
   // The command line does not show a test that comes from variables.
