@@ -86,11 +86,13 @@ export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effe
       accounts,
       maxRequestsPerSecond: requestLimitOf(plan.plan),
     };
+    // A probe shows only progress that is erased afterwards.
+    const isShown = planned.purpose !== 'probe' || line.drawsCharts;
     const overloaded = new AbortController();
     let overload: Overload | null = null;
     const show: ProgressLine['show'] = (progress, live) => {
       const current = live?.() ?? null;
-      if (!hasEnded(progress)) line.show(progress, () => current);
+      if (isShown && !hasEnded(progress)) line.show(progress, () => current);
       if (current === null || progress.state !== 'running') return;
       overload ??= evidentOverload(current.report, criteria);
       if (overload !== null) overloaded.abort();
@@ -109,13 +111,12 @@ export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effe
     if (effects.signal.aborted) return resultOf(concluded(runs, 'stopped'));
     const line = effects.newLine();
     try {
-      line.say(
-        `${verbs[next.purpose]} ${shortRate(next.ratePerSecond)} iterations/s for ${shortTime(next.durationMs)}`,
-      );
+      const sentence = announcementOf(next, runs);
+      if (sentence !== null) line.say(sentence);
       const run = await runAndJudge(next, line);
       runs.push(run);
       const reason = run.reason === null ? '' : `: ${run.reason}`;
-      line.say(`  ${resultText(run)}${reason} (p95 ${formatTime(run.response, 'p95')})`);
+      if (run.purpose !== 'probe') line.say(`  ${resultText(run)}${reason} (p95 ${formatTime(run.response, 'p95')})`);
     } catch (thrown) {
       const { code, message } = TuttiError.from(thrown);
       if (runs.length === 0 || code === 'INTERNAL') throw thrown;
@@ -128,4 +129,12 @@ export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effe
   }
 }
 
-const verbs = { search: 'trying', confirm: 'confirming', probe: 'checking for recovery at' } as const;
+/** Probes of recovery say nothing about a rate, so only the second in a row gets a line, which explains the wait. */
+function announcementOf({ purpose, ratePerSecond, durationMs }: PlannedRun, runs: readonly SearchRun[]): string | null {
+  if (purpose !== 'probe')
+    return `${verbs[purpose]} ${shortRate(ratePerSecond)} iterations/s for ${shortTime(durationMs)}`;
+  const isSecond = runs.at(-1)?.purpose === 'probe' && runs.at(-2)?.purpose !== 'probe';
+  return isSecond ? 'waiting for the target to recover' : null;
+}
+
+const verbs = { search: 'trying', confirm: 'confirming' } as const;

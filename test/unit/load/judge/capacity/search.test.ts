@@ -109,18 +109,27 @@ describe('the search', () => {
     const site = siteOf(1, 70);
     let isDown = false;
     const answer: Site['answer'] = (atMs) => ({ status: (isDown ||= site.pool.waitMs(atMs) > 500) ? 500 : 200 });
-    const capacity = await searchAgainst({ ...site, answer }, { max: 100 });
+    const said: string[] = [];
+    const capacity = await searchAgainst({ ...site, answer }, { max: 100, said });
     expect(capacity).toMatchObject({
       outcome: 'notRecovered',
       held: { ratePerSecond: 10 },
       limit: { ratePerSecond: 20 },
     });
+    // Eight checks for recovery follow the failure.
+    expect(said.slice(-3)).toEqual([
+      'running',
+      expect.stringMatching(/^ {2}failed: /),
+      'waiting for the target to recover',
+    ]);
   });
 
   it('is not misled by one bad run', { tags: 'long' }, async () => {
     const answer: Site['answer'] = (atMs) => ({ status: atMs > 25_000 && atMs < 27_000 ? 500 : 200 });
-    const capacity = await searchAgainst({ ...siteOf(2, 70), answer }, { max: 100 });
+    const said: string[] = [];
+    const capacity = await searchAgainst({ ...siteOf(2, 70), answer }, { max: 100, said });
     expect(steps(capacity)[1]).toBe('20 failed');
+    expect(said.join()).not.toContain('recover');
     expectFound(capacity, 28.6);
   });
 

@@ -45,6 +45,8 @@ export interface SearchOptions {
   readonly plan?: Readonly<Record<string, string>>;
   /** Answers the queries of a run that has `monitoring`. */
   readonly read?: (plan: Plan, endMs: number) => readonly Reading[];
+  /** Gets the messages of the progress, and "running" each time that it shows a run. */
+  readonly said?: string[];
   /** Changes the report of the run with this index. */
   readonly alter?: (report: RunReport, index: number) => RunReport;
 }
@@ -72,7 +74,11 @@ export async function searchAgainst(site: Site, options: SearchOptions): Promise
   return runSearch(await withRaisedLoad(loaded), limitsOf(options, loaded.plan), {
     run,
     pause: (ms) => Promise.resolve(void (startMs += ms)),
-    newLine: () => progressLine({ quiet: true }),
+    newLine: () => ({
+      ...progressLine({ quiet: true }),
+      say: (sentence) => options.said?.push(sentence),
+      show: ({ state }) => options.said?.push(state),
+    }),
     signal: new AbortController().signal,
   });
 }
