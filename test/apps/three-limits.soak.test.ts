@@ -13,6 +13,7 @@ import { freePorts } from '../support/ports.ts';
 import { Sandbox } from './support/application.ts';
 import { startShop } from './support/locking-shop.ts';
 import { servePrometheus } from './support/prometheus.ts';
+import { plainSpaces } from '../support/plain-spaces.ts';
 
 const cpuWindowMs = 6_000;
 /** On a busy machine, scrapes every second may fall into the same second, of which tutti takes one. */
@@ -91,7 +92,7 @@ async function runAgainst(context: TestContext, paymentMs: number, settings: Rec
   shop.keep('report.html', html);
   const report = JSON.parse(json) as RunReport;
   await expectStoredValues(report, address);
-  return { report, printed: stdout, html };
+  return { report, printed: stdout, html: plainSpaces(html) };
 }
 
 async function expectStoredValues(report: RunReport, prometheus: string): Promise<void> {

@@ -6,6 +6,7 @@ import { PostgresServer } from '../support/postgres/server.ts';
 import { clusterForTest } from './support/for-test.ts';
 import { openTab, region, timeout } from './support/live-page.ts';
 import { poolPlan, PoolService } from './support/pool-service.ts';
+import { plainSpaces } from '../support/plain-spaces.ts';
 
 const sum = (values: readonly number[]): number => values.reduce((all, value) => all + value, 0);
 
@@ -56,7 +57,7 @@ it(
 
     const { api } = cluster.members.find(({ id }) => id !== leader)!;
     const expectExplanation = async (): Promise<void> => {
-      const verdict = (await page.locator('.verdict').textContent())!.replaceAll('\u00a0', ' ');
+      const verdict = plainSpaces((await page.locator('.verdict').textContent())!);
       expect(verdict).toMatch(/p95 response time in scenario "readers" from 0:03 on was .*, but must be below 200 ms/);
       expect(verdict).toMatch(/while load "export" ran, step "read an article" slowed .* "pool" explains \d+ %/);
       await page.getByText('limit: p95 < 200 ms from 0:03').first().waitFor();

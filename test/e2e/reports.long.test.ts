@@ -11,7 +11,13 @@ import { afterEach, beforeEach, expect, it, onTestFinished, type TestContext } f
 import { renderAs } from '../../node/src/report/render.ts';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { availableOrSkip } from '../support/available.ts';
-import { accessibilityProblems, browserTimeoutMs, clippedTexts, startBrowser } from '../support/browser.ts';
+import {
+  accessibilityProblems,
+  browserTimeoutMs,
+  clippedTexts,
+  numbersApartFromUnits,
+  startBrowser,
+} from '../support/browser.ts';
 import { findDebianProgram } from '../support/find-program.ts';
 import { eventfulReport, explainedReport, journeyReport, reports } from '../unit/report/reports.ts';
 import { closeServers, start } from '../unit/server/api/api-server.ts';
@@ -120,6 +126,7 @@ it('the HTML report fits a phone and a wide screen, loads nothing, and has no pr
   await page.setViewportSize({ width: 390, height: 800 });
   await page.evaluate(`for (const each of document.querySelectorAll('details')) each.open = true`);
   expect(await clippedTexts(page)).toEqual([]);
+  expect(await numbersApartFromUnits(page)).toEqual([]);
   expect(requested).toEqual([url]);
 });
 

@@ -47,3 +47,18 @@ export const clippedTexts = (page: Page): Promise<readonly string[]> =>
     }
     return clipped;
   })()`);
+
+/** Makes the page so narrow that each text wraps wherever it may, and returns the numbers that lose their unit. */
+export const numbersApartFromUnits = (page: Page): Promise<readonly string[]> =>
+  page.evaluate(String.raw`{
+    Object.assign(document.querySelector('main').style, { width: 0, overflowWrap: 'normal' });
+    for (const each of document.querySelectorAll('main *')) each.style.overflowWrap = 'normal';
+    const [walker, range, apart] = [document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), new Range(), []];
+    while (walker.nextNode())
+      for (const { 0: text, index } of walker.currentNode.data.matchAll(/\d\s(%|m?s\b|.B\b)/g)) {
+        range.setStart(walker.currentNode, index);
+        range.setEnd(walker.currentNode, index + text.length);
+        if (new Set([...range.getClientRects()].map(({ top }) => top)).size > 1) apart.push(text);
+      }
+    apart;
+  }`);

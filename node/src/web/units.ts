@@ -1,10 +1,9 @@
 import { type ComponentChildren, Fragment, options } from 'preact';
-
-const spaceBeforeUnit = /(?<=\d) (?=%|(?:ms|s|min|h|(?:[KMGT]i?)?B|[a-z]+\/s)\b)/g;
+import { joinUnits } from '../lib/text/format-number.ts';
 
 function unbroken(children: ComponentChildren): ComponentChildren {
   if (Array.isArray(children)) return children.map(unbroken);
-  return typeof children === 'string' ? children.replace(spaceBeforeUnit, '\u00a0') : children;
+  return typeof children === 'string' ? joinUnits(children) : children;
 }
 
 /** Keeps each number on one line with its unit, in every text of the page. The sentences come from many modules. */

@@ -12,6 +12,7 @@ import { baselineValue } from '../../../node/src/load/judge/baseline/values.ts';
 import { readResult } from '../../../node/src/load/history/read-result.ts';
 import { featureInput, featurePlan, featureSecond } from '../load/result/feature-sample.ts';
 import { measured } from '../load/result/sample.ts';
+import { plainSpaces } from '../../support/plain-spaces.ts';
 
 describe('the measurements of groups, retries, streams and WebSockets', () => {
   const textOf = (...seconds: readonly number[]): string => {
@@ -119,7 +120,7 @@ describe('their report', () => {
       '1006 × 20',
       'NOT_FOUND',
     ])
-      expect(text).toContain(part);
+      expect(plainSpaces(text)).toContain(part);
     expect(text).not.toMatch(/undefined|NaN|failed without a response/);
   });
 

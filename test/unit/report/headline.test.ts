@@ -7,6 +7,7 @@ import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
 import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
 import { reports, threshold } from './reports.ts';
+import { plainSpaces } from '../../support/plain-spaces.ts';
 
 it.each<[keyof typeof reports, string, string]>([
   ['valid', 'Passed', 'good'],
@@ -25,7 +26,7 @@ it.each<[keyof typeof reports, string, string]>([
   expect(renderReport(report, { color: false, width: 300 })).toContain(`\n\n${outcome.toUpperCase()}: ${reason}\n`);
   expect(renderAs('md', report).replaceAll('`', '')).toContain(` ${outcome}: checkout\n\n**${reason}**`);
   const escaped = reason.replace('<', '&lt;');
-  const box = /<div class="verdict.*?<\/div>/s.exec(renderAs('html', report))![0];
+  const box = /<div class="verdict.*?<\/div>/s.exec(plainSpaces(renderAs('html', report)))![0];
   expect(box).toContain(`${tone}"><h2>${outcome}: ${escaped}</h2>`);
   expect(box.match(/\b(good|warning|bad|neutral)"/g)).toHaveLength(1);
   if (kind !== 'running') expect(renderAs('xml', report)).toContain(`${outcome}: ${escaped}`);

@@ -3,6 +3,7 @@ import { selectAll } from 'css-select';
 import { DomUtils, parseDocument } from 'htmlparser2';
 import { expect, it } from 'vitest';
 import { renderAs } from '../../../node/src/report/render.ts';
+import { mapSteps } from '../../../node/src/load/aggregate/report-input.ts';
 import { columnsOf, valueOver } from '../../../node/src/report/columns.ts';
 import { counted } from '../../../node/src/report/series.ts';
 import { foldedAtFirst, stepRows } from '../../../node/src/report/tables/steps.ts';
@@ -43,6 +44,19 @@ it('has every section and chart, and folds those that explain no result', () => 
     'europe-west1',
     'us-east1',
   ]);
+});
+
+it('keeps numbers with their units, but leaves the plan and the attributes as they are', () => {
+  const masked = 'thinkTime: 5 s';
+  const report = eventfulReport();
+  const html = renderAs(
+    'html',
+    { ...report, scenarios: mapSteps(report.scenarios, (step) => ({ ...step, name: 'wait 5 s' })) },
+    { masked },
+  );
+  expect(html).toContain('wait 5\u00a0s');
+  expect(html).toContain(`<pre>${masked}</pre>`);
+  expect(html).not.toMatch(/<[^>]*\u00a0/);
 });
 
 it('opens the accounting if the counts do not add up', () => {

@@ -10,12 +10,13 @@ import { renderAs } from '../../../node/src/report/render.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
 import { mixedInput, mixedText } from '../load/result/mixed-sample.ts';
 import { journeyReport, reports, threshold } from './reports.ts';
+import { plainSpaces } from '../../support/plain-spaces.ts';
 
 type Element = ReturnType<typeof DomUtils.findAll>[number];
 
 const texts = (report: RunReport, selector: string): readonly string[] =>
   selectAll<Element, Element>(selector, parseDocument(renderAs('html', report)).children as Element[]).map((each) =>
-    DomUtils.textContent(each),
+    plainSpaces(DomUtils.textContent(each)),
   );
 
 /** Step "read" slows from 5 ms to 80 ms between 20 s and 30 s. "save" always takes 10 ms, and "dump" 800 ms. */

@@ -11,6 +11,7 @@ import { renderComparisonText } from '../../../node/src/report/compare/render-te
 import { renderAs } from '../../../node/src/report/render.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
 import { mixedInput } from '../load/result/mixed-sample.ts';
+import { plainSpaces } from '../../support/plain-spaces.ts';
 
 const zeros = { count: 0, sum: 0, min: 0, mean: 0, max: 0 };
 const metrics: readonly MetricReport[] = [
@@ -70,7 +71,7 @@ it('says in a comparison that only a metric got worse', () => {
     outcome: 'worse',
     metrics: [{ name: 'cacheHit', type: 'share', statistic: 'share', ...change }],
   };
-  const renderHtml = (): string => renderComparisonHtml(comparison, { before: plain, after: plain });
+  const renderHtml = (): string => plainSpaces(renderComparisonHtml(comparison, { before: plain, after: plain }));
   for (const render of [renderComparisonText, renderHtml, renderComparisonMarkdown]) {
     expect(render(comparison, terminal)).toMatch(/share of \S*cacheHit\S* fell from 90.0 % to 60.0 %/);
     expect(render(comparison, terminal)).toMatch(/-30\spoints/);

@@ -11,6 +11,7 @@ import { renderAs } from '../../../node/src/report/render.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
 import { inputWithSplit } from '../load/result/split-sample.ts';
 import { largestReport, reports } from './reports.ts';
+import { plainSpaces } from '../../support/plain-spaces.ts';
 
 const row = (
   title: string | Pick<SplitRowReport, 'rest'>,
@@ -37,7 +38,8 @@ const text = (report: RunReport, width = 120, verbose = false): string =>
   renderReport(report, { color: false, width, verbose });
 const elements = (name: string, within: Parameters<typeof DomUtils.getElementsByTagName>[1]) =>
   DomUtils.getElementsByTagName(name, within);
-const sectionOf = (report: RunReport) => DomUtils.getElementById('splits', parseDocument(renderAs('html', report)))!;
+const sectionOf = (report: RunReport) =>
+  DomUtils.getElementById('splits', parseDocument(plainSpaces(renderAs('html', report))))!;
 const cellsOf = (table: Parameters<typeof elements>[1]): readonly (readonly string[])[] =>
   elements('tr', elements('tbody', table)).map((line) => elements('td', line).map(DomUtils.textContent));
 const csvOf = (report: RunReport): readonly Record<string, string>[] =>
@@ -70,7 +72,7 @@ describe('HTML', () => {
 });
 
 it('Markdown has the table', () => {
-  const markdown = renderAs('md', reportOf(splitOf(withSlowB))).replaceAll('\u00a0', ' ');
+  const markdown = plainSpaces(renderAs('md', reportOf(splitOf(withSlowB))));
   expect(markdown).toContain('### Split by instance');
   expect(markdown).toContain('| **b** | **slow** | 250 | 25.0 % | **5 (2.0 %)** | 465 ms | 930 ms |');
 });

@@ -15,6 +15,7 @@ import { renderMarkdown } from '../../../node/src/report/markdown/markdown.ts';
 import { renderRuns } from '../../../node/src/report/text/history.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
 import { input } from '../load/result/sample.ts';
+import { plainSpaces } from '../../support/plain-spaces.ts';
 
 const valid = buildReport(input());
 const terminal = { color: false, width: 200 };
@@ -62,7 +63,7 @@ it.each([
   const loadChanges = events.map(({ atMs }) => ({ fromMs: atMs, durationMs: 9_000, ratePerSecond: 2, workers: null }));
   const report = { ...valid, run: { ...valid.run, load: '6 iterations/s' }, events, loadChanges };
   const outputs = [
-    renderHtml(report, { missing: 'it is not needed' }),
+    plainSpaces(renderHtml(report, { missing: 'it is not needed' })),
     renderMarkdown(report).replaceAll('\\', ''),
     renderReport(report, terminal),
     renderRuns([summarize(report, 'key', '')], 1, terminal),

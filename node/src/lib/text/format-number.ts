@@ -84,3 +84,8 @@ export const clockSpan = (fromMs: number, toMs: number): string =>
   `${clockTime(fromMs)} to ${clockTime(Math.max(toMs, fromMs + 1_000))}`;
 
 export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+const spaceBeforeUnit = /(?<=\d) (?=%|(?:ms|s|min|h|(?:[KMGT]i?)?B|[a-z]+\/s)\b)/g;
+
+/** Joins each number to its unit with a no-break space, for a text that a browser wraps. */
+export const joinUnits = (text: string): string => text.replace(spaceBeforeUnit, '\u00a0');

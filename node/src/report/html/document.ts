@@ -1,12 +1,15 @@
 import { type Markup, markup, type MarkupPart } from '../../lib/escape/markup.ts';
 import { style } from './style.ts';
-import { capitalized } from '../../lib/text/format-number.ts';
+import { capitalized, joinUnits } from '../../lib/text/format-number.ts';
 import { type Headline, headlineText } from '../../load/judgement.ts';
 import type { Fact } from '../kinds/kind.ts';
 
 /** The page is self-contained, so this policy forbids browsers to load anything, or to run any script but the page's own. */
 const contentPolicy =
   "default-src 'none'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'";
+
+/** Matches the text after a tag, but not the plan, the styles or the script, which must stay as they are. */
+const proseAfterTag = /(?<=<(?!pre>|style>|script>)[^<>]*>)[^<]+/g;
 
 export interface Page {
   /** The type of the page, such as "Load test report". */
@@ -47,5 +50,5 @@ ${headline.notes.map((note) => markup`<p>${capitalized(note)}.</p>`)}${explanati
 ${content}</main>
 <footer>Made by tutti${footer}</footer>
 ${script ? markup`<script>${script}</script>\n` : null}</body>
-</html>\n`.source;
+</html>\n`.source.replace(proseAfterTag, joinUnits);
 }

@@ -10,6 +10,7 @@ import { type Marks, parsed, type Serve, Simulation } from '../../../simulation/
 import { accusationsOf } from '../../../simulation/splits/targets.ts';
 import { Random } from '../../../simulation/world/random.ts';
 import { runAgainst } from '../generator/simulated-site.ts';
+import { plainSpaces } from '../../../support/plain-spaces.ts';
 
 type Visit = Parameters<Serve>[0] & { readonly instance: string; readonly nowMs: number; readonly random: Random };
 type Answer = Partial<Marks> & { readonly ms: number; readonly status?: number };
@@ -76,7 +77,7 @@ describe('a value that stands out', () => {
     const sentence = /instance b took 4[67]\d ms \(p50\) where the others took (69|70)\.\d ms/i;
     expect(overviewOf(report).headline.notes[0]).toMatch(sentence);
     const summary = renderReport(report, { color: false, width: 120 });
-    for (const text of [summary, renderMarkdown(report), renderHtml(report, { missing: 'a test' })])
+    for (const text of [summary, renderMarkdown(report), plainSpaces(renderHtml(report, { missing: 'a test' }))])
       expect(text.replaceAll('\\', '')).toMatch(sentence);
   });
 

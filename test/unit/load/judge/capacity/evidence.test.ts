@@ -8,6 +8,7 @@ import {
 import { headlineOfCapacity } from '../../../../../node/src/report/capacity/words.ts';
 import { WorkerPool } from '../../../../support/worker-pool.ts';
 import { searchAgainst, siteOf, step } from './simulated-search.ts';
+import { plainSpaces } from '../../../../support/plain-spaces.ts';
 
 describe('a search', () => {
   it('lists each run, and says that a rate failed before it held', async () => {
@@ -33,7 +34,7 @@ describe('a search', () => {
     expect(rows.map((row) => Number(row.trim().split(/ +/)[1]))).toEqual(
       capacity.runs.filter(({ purpose }) => purpose !== 'probe').map((run) => run.ratePerSecond),
     );
-    for (const medium of [text, renderCapacityMarkdown(capacity), renderCapacityHtml(capacity)])
+    for (const medium of [text, renderCapacityMarkdown(capacity), plainSpaces(renderCapacityHtml(capacity))])
       expect(medium).toMatch(
         /runs disagree: run 2 failed at 12\/s with p95 ≥ [\d.]+ s .*but run \d+ passed at 12\/s with p95 1\d\d ms/,
       );

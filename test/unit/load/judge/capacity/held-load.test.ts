@@ -5,6 +5,7 @@ import { headlineOf } from '../../../../../node/src/load/judge/findings/headline
 import { byDepth, depth } from '../../../../support/depth.ts';
 import { runAgainst, type Site } from '../../generator/simulated-site.ts';
 import { planWith, siteOf, step } from './simulated-search.ts';
+import { plainSpaces } from '../../../../support/plain-spaces.ts';
 
 async function reportOf(site: Site, load: string, keys: Readonly<Record<string, string>> = {}): Promise<RunReport> {
   const config = `{ baseUrl: "https://127.0.0.1"${load.includes('stages') ? '' : ', duration: 60s'} }`;
@@ -41,7 +42,8 @@ it('the headline and every format say it', async () => {
   const rate = report.held!.ratePerSecond!;
   const sentence = `highest sustained rate was ${Number(rate.toPrecision(3))} iterations/s; beyond that, requests piled up`;
   expect(headlineOf(report).notes).toContain(`the ${sentence}`);
-  for (const format of ['html', 'md', 'xml'] as const) expect(renderAs(format, report)).toContain(sentence);
+  for (const format of ['html', 'md', 'xml'] as const)
+    expect(plainSpaces(renderAs(format, report))).toContain(sentence);
   const [names, cells] = renderAs('csv', report)
     .split('\n')
     .map((line) => line.split(','));

@@ -18,6 +18,7 @@ import type { RunReport } from '../../../../../node/src/load/result/schema/repor
 import { depth } from '../../../../support/depth.ts';
 import type { Site } from '../../generator/simulated-site.ts';
 import { planWith, searchAgainst, siteOf, step } from './simulated-search.ts';
+import { plainSpaces } from '../../../../support/plain-spaces.ts';
 
 function expectFound(capacity: Capacity, expected: number): void {
   const story = capacity.runs.map(({ ratePerSecond, result }) => `${ratePerSecond} ${result}`).join(', ');
@@ -218,7 +219,7 @@ it('every format has the answer and a chart, and names stay text', { tags: 'long
   const capacity = await searchAgainst(siteOf(1, 200), { max: 20, plan });
   const [html, markdown] = [renderCapacityHtml(capacity), renderCapacityMarkdown(capacity)];
   const text = renderCapacityText(capacity, { color: false, width: 100 });
-  for (const each of [html, markdown, text])
+  for (const each of [plainSpaces(html), markdown, text])
     expect(each).toContain(`target sustains ${capacity.held!.ratePerSecond} iterations/s`);
   for (const each of [markdown, text]) expect(each).toMatch(/[│┤].*×[^]*[│┤].*●/);
   expect(html).toContain('aria-label="Response time over iterations per second"');

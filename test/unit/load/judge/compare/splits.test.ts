@@ -8,6 +8,7 @@ import { renderComparisonText } from '../../../../../node/src/report/compare/ren
 import { headlineOfComparison } from '../../../../../node/src/report/compare/words.ts';
 import { byDepth } from '../../../../support/depth.ts';
 import { type SimulatedSplit, simulateSplit } from './simulate-splits.ts';
+import { plainSpaces } from '../../../../support/plain-spaces.ts';
 
 type Values = SimulatedSplit['values'];
 type Options = Partial<SimulatedSplit>;
@@ -35,7 +36,7 @@ describe('a value that got worse', () => {
     for (const text of [
       renderComparisonText(comparison, { color: false, width: 200 }),
       renderComparisonMarkdown(comparison),
-      renderComparisonHtml(comparison, runs),
+      plainSpaces(renderComparisonHtml(comparison, runs)),
       JSON.stringify(comparison),
     ])
       expect(text).toMatch(
