@@ -11,7 +11,7 @@ import { mapSteps } from '../../node/src/load/aggregate/report-input.ts';
 import { summarize } from '../../node/src/load/history/kept-run.ts';
 import { withoutSettings } from '../../scripts/lib/processes.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
-import { accessibilityProblems, browserTimeoutMs } from '../support/browser.ts';
+import { accessibilityProblems, browserTimeoutMs, numbersApartFromUnits } from '../support/browser.ts';
 import { expectPicture } from './support/picture.ts';
 import { endWithUs } from '../support/end-with-us.ts';
 import { overlappingFindings, problems, withProblems } from '../unit/report/problems.ts';
@@ -83,21 +83,6 @@ const bandsAt = (page: Page, share: number): Promise<number> =>
     Array.from({ length: area.offsetHeight }, (_, row) => isBlue(row) && !isBlue(row - 1)).filter(Boolean).length;
   }`);
 
-/** Makes the page so narrow that each text wraps wherever it may, and returns the numbers that lose their unit. */
-const numbersApartFromUnits = (page: Page): Promise<readonly string[]> =>
-  page.evaluate(String.raw`{
-    Object.assign(document.querySelector('main').style, { width: 0, overflowWrap: 'normal' });
-    for (const each of document.querySelectorAll('main *')) each.style.overflowWrap = 'normal';
-    const [walker, range, apart] = [document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), new Range(), []];
-    while (walker.nextNode())
-      for (const { 0: text, index } of walker.currentNode.data.matchAll(/\d\s(%|m?s\b|.B\b)/g)) {
-        range.setStart(walker.currentNode, index);
-        range.setEnd(walker.currentNode, index + text.length);
-        if (new Set([...range.getClientRects()].map(({ top }) => top)).size > 1) apart.push(text);
-      }
-    apart;
-  }`);
-
 /** Reads the data of the page, with the token in its printed address. */
 async function liveViewAt(address: string): Promise<LiveView> {
   const headers = { authorization: `Bearer ${address.split('#token=')[1]!}` };
@@ -123,14 +108,17 @@ it(
     await page.locator('#findings').getByText('choose it with "Open files"').waitFor();
     await dropFiles(page, { 'large.csv': 'x'.repeat(4_200_000) });
     await page.getByText('The files total 4.20 MB').waitFor();
+
+    await page.route('**/{live,validate*}', (route) => route.abort());
+    await alert(page, 'Lost the connection to tutti run').waitFor();
+    await press(button(page, 'Check'));
+    await page.locator('#findings').getByText('The node did not respond').waitFor();
+    expect(await accessibilityProblems(page)).toEqual([]);
+    await page.unrouteAll();
+    await alert(page, 'Lost the connection').waitFor({ state: 'hidden' });
+    await page.locator('#findings').getByText('choose it with "Open files"').waitFor();
     await press(page.getByRole('link', { name: 'Current run' }));
     await region(page, 'Outcome').waitFor();
-
-    await page.route('**/live', (route) => route.abort());
-    await alert(page, 'Lost the connection to tutti run').waitFor();
-    expect(await accessibilityProblems(page)).toEqual([]);
-    await page.unroute('**/live');
-    await alert(page, 'Lost the connection').waitFor({ state: 'hidden' });
 
     // The times that a busy machine measures could fill any valley, so these are made up.
     const view = await liveViewAt(address);
@@ -293,12 +281,14 @@ it('the page warns of a plan, a hanging step, a past duration and old figures', 
   await page.keyboard.press('Enter');
   await press(button(page, 'New run'));
   const editor = page.getByRole('textbox', { name: 'Plan' });
-  await editor.fill(hangingPlan(url));
+  await editor.waitFor();
+  await dropFiles(page, { 'a & b.yaml': hangingPlan(url) });
   const warning = page.getByText(/^Warning: .*Content-Type/i);
   await warning.waitFor();
   await press(button(page, 'Start'));
   await region(page, 'Warnings').getByText('Content-Type').waitFor();
   expect(await warning.count()).toBe(0);
+  expect(await page.getByRole('heading', { level: 1 }).textContent()).toBe('a & b.yaml');
 
   await alert(page, 'A step gets no response').waitFor();
   await page.getByRole('row', { name: /^detail .*no response/ }).waitFor();
@@ -385,7 +375,7 @@ it(
     expect(await editor.inputValue()).toBe(pausingPlan(target.url));
     let hasNoticed = false;
     const asked: string[] = [];
-    await page.route('**/{live,validate,config,plan/text*}', async (route) => {
+    await page.route('**/{live,validate*,config*,plan/text*}', async (route) => {
       const { pathname, search } = new URL(route.request().url());
       asked.push(pathname);
       if (pathname === '/live' && !hasNoticed) return route.abort();
@@ -401,11 +391,13 @@ it(
     hasNoticed = true;
     await press(button(page, 'New run'));
     expect(await editor.inputValue()).toBe(nextPlan);
-    await editor.fill(pausingPlan(target.url));
+    await dropFiles(page, { 'draft.yaml': pausingPlan(target.url) });
     await page.getByText('This is your draft').waitFor();
     await press(button(page, 'Discard draft'));
     await page.getByText('Edit the plan').waitFor();
     expect(await editor.inputValue()).toBe(nextPlan);
+    const [check] = await Promise.all([page.waitForRequest('**/validate*'), press(button(page, 'Check'))]);
+    expect(check.url()).not.toContain('draft.yaml');
     await page.unrouteAll({ behavior: 'ignoreErrors' });
     expect(faults).toEqual([]);
   },

@@ -72,13 +72,11 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
     void follower.refresh();
   };
   const shownQuestion = question ?? (lock?.isAsking === true ? { wasRefused: lock.wasRefused, answer: unlock } : null);
-  const enter = h(
-    'button',
-    { class: 'primary', onClick: () => setLock({ wasRefused: false, isAsking: true }) },
-    'Enter the token',
-  );
+  const askAgain = (): void => setLock({ wasRefused: false, isAsking: true });
+  const enter = h('button', { class: 'primary', onClick: askAgain }, 'Enter the token');
   const controls: Controls = {
     draft,
+    isConnected: connection.lost === null,
     edit,
     call: (request, { mayAsk } = { mayAsk: true }) => call(request, mayAsk ? askForToken : () => Promise.resolve(null)),
     download: (path) => download(path, askForToken),

@@ -12,6 +12,7 @@ const draft: Draft = {
   form: 'plan',
   planText: 'name: "a&b=c #d + 100% ü"\n',
   files: [{ name: 'users.csv', base64: 'a+/=' }],
+  fileName: 'shop.yaml',
   key: '1-2',
 };
 
@@ -51,13 +52,16 @@ describe('the handover to another node', () => {
     expect(readHandover(luggage)).toEqual({ token: 'printed', from: null, draft: null, leftBehind: [] });
   });
 
-  it.each(['', '{', 'null', '[]', ...[{ form: 'x' }, { planText: 1 }, { files: [null] }].map(changed)])(
-    'ignores the draft %s',
-    (json) => {
-      const windowName = `draft=${encodeURIComponent(json)}`;
-      expect(readHandover({ fragment: 'from=n1', windowName }).draft).toBeNull();
-    },
-  );
+  it.each([
+    '',
+    '{',
+    'null',
+    '[]',
+    ...[{ form: 'x' }, { planText: 1 }, { fileName: 1 }, { files: [null] }].map(changed),
+  ])('ignores the draft %s', (json) => {
+    const windowName = `draft=${encodeURIComponent(json)}`;
+    expect(readHandover({ fragment: 'from=n1', windowName }).draft).toBeNull();
+  });
 });
 
 function changed(change: object): string {

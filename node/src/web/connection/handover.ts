@@ -8,6 +8,8 @@ export interface Draft {
   readonly planText: string | null;
   /** With `tutti run --open`, the run whose plan `planText` is, until the user changes the text. */
   readonly copyOf?: string | undefined;
+  /** The file that the plan came from, which names a plan without a name. Empty if there is none. */
+  readonly fileName: string;
   readonly files: readonly DataFile[];
   /** The Idempotency-Key of the plan, so that the plan starts only once even if the user resends it to another node. */
   readonly key: string;
@@ -23,7 +25,15 @@ export interface DataFile {
   readonly base64: string;
 }
 
-export const emptyDraft: Draft = { form: null, planText: null, files: [], key: '', amount: '', duration: '' };
+export const emptyDraft: Draft = {
+  form: null,
+  planText: null,
+  fileName: '',
+  files: [],
+  key: '',
+  amount: '',
+  duration: '',
+};
 
 export interface Handover {
   readonly token: string | null;
@@ -89,29 +99,20 @@ export function readHandover({ fragment, windowName }: EncodedHandover): Handove
 /** Parses a draft. Returns null if the JSON is not a valid draft. */
 export function readDraft(json: string | null): Draft | null {
   try {
-    const { form, planText, copyOf, files, key, amount, duration, scenario } = JSON.parse(json ?? '') as Draft;
+    const draft = JSON.parse(json ?? '') as Omit<Draft, 'fileName'> & Partial<Draft>;
+    const { form, planText, fileName = '', copyOf, files, key, amount, duration, scenario } = draft;
+    const optional = { ...(copyOf && { copyOf }), ...(scenario && { scenario }) };
     const texts: unknown[] = [
       planText ?? '',
-      copyOf ?? '',
-      scenario ?? '',
+      fileName,
       key,
       amount,
       duration,
+      ...Object.values(optional),
       ...files.flatMap((it) => [it.name, it.base64]),
     ];
     const isValid = [null, 'plan', 'load'].includes(form) && texts.every((text) => typeof text === 'string');
-    return isValid
-      ? {
-          form,
-          planText: planText ?? null,
-          files,
-          key,
-          amount,
-          duration,
-          ...(copyOf && { copyOf }),
-          ...(scenario && { scenario }),
-        }
-      : null;
+    return isValid ? { form, planText: planText ?? null, fileName, files, key, amount, duration, ...optional } : null;
   } catch {
     return null;
   }

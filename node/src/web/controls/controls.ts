@@ -4,6 +4,7 @@ import type { ApiRequest, Outcome } from '../connection/requests.ts';
 /** The state and the actions that the page gives to its forms. */
 export interface Controls {
   readonly draft: Draft;
+  readonly isConnected: boolean;
   readonly edit: (change: Partial<Draft>) => void;
   /** If `mayAsk` is false, a request that needs the token is cancelled instead of prompting the user. */
   readonly call: (request: ApiRequest, options?: { readonly mayAsk: boolean }) => Promise<Outcome>;

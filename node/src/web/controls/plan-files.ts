@@ -11,7 +11,7 @@ export const bytesOf = ({ base64 }: DataFile): number => Math.floor((base64.repl
  * Adds files to the draft: a plan replaces the plan, and any other file travels with it. Rejects with a message for
  * the user if a file is too large or unreadable, or if the plan is not text.
  */
-export async function withFiles(draft: Draft, added: readonly File[]): Promise<Pick<Draft, 'planText' | 'files'>> {
+export async function withFiles(draft: Draft, added: readonly File[]): Promise<Partial<Draft>> {
   const yaml = added.filter(({ name }) => /\.ya?ml$/i.test(name));
   const isList = await Promise.all(
     yaml.map(async (file) => file.size <= planLimits.textBytes && holdsList(await textOf(file))),
@@ -29,6 +29,7 @@ export async function withFiles(draft: Draft, added: readonly File[]): Promise<P
     );
   return {
     planText: plan ? await textOf(plan) : draft.planText,
+    fileName: plan?.name ?? draft.fileName,
     files: [...kept, ...(await Promise.all(data.map(dataFileOf)))],
   };
 }
@@ -73,5 +74,6 @@ const holdsList = (yaml: string): boolean => /^(?:-\s|\[)/.test(yaml.replace(/#.
 /** Makes a draft of the response to `GET /plan/text`. A text area has only \n, and problems must point to its positions. */
 export const copiedPlan = ({ plan, run_id }: { readonly plan?: string; readonly run_id?: string }): Partial<Draft> => ({
   planText: plan!.replace(/\r\n?/g, '\n'),
+  fileName: '',
   copyOf: run_id,
 });

@@ -106,10 +106,11 @@ function usePlan(controls: Controls, isStandalone: boolean): Plan {
   const [isStarting, setStarting] = useState(false);
   const typingTimer = useRef(0);
   const requests = useRef(0);
-  const send = async (path: string, headers: Record<string, string>, mayAsk: boolean): Promise<Outcome> => {
+  const send = async (route: string, headers: Record<string, string>, mayAsk: boolean): Promise<Outcome> => {
     clearTimeout(typingTimer.current);
     const request = ++requests.current;
     if (mayAsk) setOutcome(null);
+    const path = `${route}?file=${encodeURIComponent(draft.fileName)}`;
     const result = await controls.call({ path, headers, body: planBody(text, draft.files) }, { mayAsk });
     // A response about an older text would mark the wrong lines.
     if (request === requests.current) setOutcome(result);
@@ -117,10 +118,12 @@ function usePlan(controls: Controls, isStandalone: boolean): Plan {
   };
   // A layout effect sets the timer before the next click, which must be able to cancel it.
   useLayoutEffect(() => {
-    if (draft.planText !== null || draft.files.length > 0)
+    const isWorthChecking = draft.planText !== null || draft.files.length > 0 || outcome !== null;
+    // Checking again when the node is back replaces the message that it did not respond.
+    if (isWorthChecking && controls.isConnected && !isStarting)
       typingTimer.current = window.setTimeout(() => void send('/validate', {}, false), typingPauseMs);
     return () => clearTimeout(typingTimer.current);
-  }, [text, draft.files]);
+  }, [text, draft.files, controls.isConnected]);
   const edit = (change: Partial<Draft>): void => {
     requests.current++;
     if (outcome?.kind === 'done') setOutcome(null);
