@@ -6,7 +6,3 @@ it(
   { timeout },
   (context) => expectRehearsed(context, { scenario: 'pulumi-gce' }),
 );
-
-it('infra/ works on the simulated Cloud Run, with plain Pulumi commands', { timeout }, (context) =>
-  expectRehearsed(context, { scenario: 'pulumi-cloudrun' }),
-);

@@ -6,6 +6,7 @@ import { installPackages } from '../cloud/rehearsal/install-packages.ts';
 import { expectRehearsed, timeout } from './support/cloud-rehearsal.ts';
 
 it.for([
+  ['infra/ works on the simulated Cloud Run, with plain Pulumi commands', 'pulumi-cloudrun'],
   ['tutti cloud run works on the simulated Cloud Run, through the loss of a leader and Ctrl-C', 'run-cloudrun'],
   ['of seven deployments on Compute Engine, the slow ones fail', 'revisions-gce'],
   ['of seven deployments on Cloud Run, the slow ones fail', 'revisions-cloudrun'],
