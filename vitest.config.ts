@@ -24,6 +24,11 @@ const withBrowser = [
 const withMocks = [
   'test/**/{node-disk,dial,entry-point,start-member,call-back,two-addresses,rewording}{,.long}.test.ts',
 ];
+/**
+ * Linux shares the processor between sessions and containers, whatever their priority. These start dozens of them, which
+ * would stall the generators of any other test for seconds.
+ */
+const rehearsals = ['test/e2e/{rehearse-cloud,rehearse-compose,linearizability}.{long,soak}.test.ts'];
 /** These run last, one at a time. */
 const alone = [
   // These require that no load is late or lost, and generators yield the processor to any other program.
@@ -77,20 +82,21 @@ const projects: readonly ProjectConfig[] = [
   {
     name: 'processes',
     include: isQuick ? [] : [withProcesses],
-    exclude: [...exclude, ...withBrowser, ...withMocks, ...alone],
+    exclude: [...exclude, ...withBrowser, ...withMocks, ...rehearsals, ...alone],
     ...waiting,
   },
   { name: 'mocks', include: withMocks, exclude, experimental: { viteModuleRunner: true }, ...waiting },
   {
     name: 'fast',
     include: ['test/{unit,simulation}/**/*.test.ts', ...(isQuick ? [withProcesses] : withBrowser)],
-    exclude: [...exclude, ...withMocks, ...alone],
+    exclude: [...exclude, ...withMocks, ...rehearsals, ...alone],
     // Most tests have a simulated clock, and a limit cannot stop one that computes: it would only fail a test that has
     // passed.
     testTimeout: byDepth({ all: 600_000, soak: 2_400_000 }),
     ...computing,
   },
-  { name: 'alone', include: alone, exclude, ...group(2, 1) },
+  { name: 'rehearsals', include: rehearsals, exclude, ...group(2, 3) },
+  { name: 'alone', include: alone, exclude, ...group(3, 1) },
 ];
 
 export default defineConfig({
