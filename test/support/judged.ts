@@ -7,6 +7,8 @@ import type { RunReport } from '../../node/src/load/result/schema/report.ts';
  */
 export function expectCodeOfVerdict(code: number | null, { verdict }: RunReport, codeIfValid = 0): void {
   const allowed = [`valid ${codeIfValid}`, 'generator-limited 120', 'degraded 121'];
+  // Failed requests decide the exit code before the verdict does.
+  if (codeIfValid === 99) allowed.push('generator-limited 99', 'degraded 99');
   expect(allowed, verdict.reasons.join('; ')).toContain(`${verdict.kind} ${code}`);
 }
 
