@@ -20,10 +20,12 @@ scenarios: [{ name: visit, steps: [{ request: { path: / } }] }]
   const newer = `${plain}thresholds: [{ metric: failedRequests, expect: count < 1 }]\n`;
   const cluster = await TestCluster.start(3);
   onTestFinished(() => cluster.stop());
+  // The later release is an edit of the source, so it cannot run the bundle.
+  const startNext = (id: string) => cluster.startNode(id, {}, nextRelease, 'node/bin/tutti');
   const stop = (id: string) => cluster.processes.kill(id, 'SIGTERM');
   const upgrade = async (id: string) => {
     await stop(id);
-    cluster.startNode(id, {}, nextRelease);
+    startNext(id);
     await cluster.until(`${id} to be back`, async () => (await cluster.health(id)).cluster_formed);
   };
 
@@ -41,13 +43,13 @@ scenarios: [{ name: visit, steps: [{ request: { path: / } }] }]
     for (const id of ['a', 'b']) await stop(id);
     for (const id of ['a', 'b']) {
       if (refusal.startsWith('start')) rmSync(join(cluster.directory, id, 'member-formats.json'));
-      cluster.startNode(id, {}, nextRelease);
+      startNext(id);
     }
     await cluster.leader();
     await expect(cluster.submit(newer, 'absent')).rejects.toThrow(refusal);
   }
 
-  cluster.startNode('c', {}, nextRelease);
+  startNext('c');
   await cluster.formed();
   await cluster.submit(newer, 'upgraded');
   const upgraded = await cluster.reportAfter(first);
