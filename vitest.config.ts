@@ -28,7 +28,7 @@ const withMocks = [
  * Linux shares the processor between sessions and containers, whatever their priority. These start dozens of them, which
  * would stall the generators of any other test for seconds.
  */
-const rehearsals = ['test/e2e/{rehearse-cloud,rehearse-compose,linearizability}.{long,soak}.test.ts'];
+const rehearsals = ['test/e2e/{rehearse-cloud,rehearse-compose,heal,linearizability}.{long,soak}.test.ts'];
 /** These run last, one at a time. */
 const alone = [
   // These require that no load is late or lost, and generators yield the processor to any other program.
