@@ -92,7 +92,10 @@ describe('config.connections', () => {
     const site = await startSite(0);
     const plan = site.plan('model: concurrent', 'duration: 1s, workers: 20');
     const { totals } = expectCompleted(await tutti(['run', plan, ...alone]));
-    expect(totals.connections!.opened).toBe(totals.connections!.mostOpen);
+    // If the site accepts slowly, tutti closes some connections that it has opened ahead of the load.
+    const used = site.connections().filter(({ users }) => users.length > 0);
+    expect(used).not.toEqual([]);
+    expect(used.length).toBeLessThanOrEqual(totals.connections!.mostOpen);
   });
 
   it('perUser lets a virtual user keep its connection from one iteration to the next', async () => {
