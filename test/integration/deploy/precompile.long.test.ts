@@ -3,7 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { planFile, smallPlan } from '../../e2e/support/plan-file.ts';
-import { tutti } from '../../e2e/support/tutti.ts';
+import { run as runProgram } from '../../e2e/support/tutti.ts';
+
+/** The image runs the source. */
+const tutti = (args: readonly string[], environment: Record<string, string>) =>
+  runProgram('node/bin/tutti', args, environment);
 
 const directory = mkdtempSync(join(tmpdir(), 'tutti-precompile-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
