@@ -51,7 +51,7 @@ scenarios: [{ name: visit, steps: [{ request: { path: / } }] }]
 
   startNext('c');
   await cluster.formed();
-  await cluster.submit(newer, 'upgraded');
+  await cluster.until('the leader to learn the version of c', () => cluster.submit(newer, 'upgraded'));
   const upgraded = await cluster.reportAfter(first);
   expect([upgraded.thresholds?.[0]?.passed, mixed.totals.requests + upgraded.totals.requests]).toEqual([
     true,
