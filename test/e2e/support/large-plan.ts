@@ -68,7 +68,7 @@ scenarios:
     },
     expectReceived(run) {
       const iterations = typeof run === 'number' ? run : run.books.fired;
-      if (typeof run !== 'number') expect(iterations, JSON.stringify([run.run, run.books])).toBeGreaterThan(0);
+      expect(iterations, JSON.stringify(typeof run === 'number' ? run : [run.run, run.books])).toBeGreaterThan(0);
       const all = received.splice(0);
       const video = sha256(filesOfPlan['video.bin']);
       const each = [
