@@ -14,7 +14,7 @@ interface Item {
 /** Most entries of a recording are images and scripts, which do not become steps. */
 const staticShare = 0.88;
 
-/** Returns a HAR file in which requests send the tokens and ids of earlier responses, and later responses show what was typed. */
+/** Returns a HAR file. Its requests reuse tokens and ids from earlier responses, and its pages repeat the user's input. */
 export function drawRecording(random: Random, entries: number): string {
   const visit = new Visit(random);
   const exchanges = [visit.page(), visit.login()];

@@ -6,7 +6,7 @@ import { maskStoredPlan } from '../../../../node/src/load/secrets/mask-stored-pl
 import { checkPlanHere } from '../../../../node/src/load/validate/check-plan.ts';
 
 it.each(['bodyContains, text', 'bodyMatches, regex', 'jsonPath, path: $.note, expected'])(
-  'what is shared of %s keeps the words, and hides a random key',
+  'shared output keeps the words of %s, and hides a random key',
   async (assertion) => {
     const text = `config: { baseUrl: "http://127.0.0.1", duration: 1s }
 load: { model: rps, target: 1 }
