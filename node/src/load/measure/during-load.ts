@@ -12,6 +12,26 @@ export type TallyKey = Progress | `${Progress}${number}` | 'events' | 'cutShort'
 
 export type Tally = Map<TallyKey, number>;
 
+/** The counts of one segment. Nearly every request and iteration adds to the three fields, which cost less than a map. */
+class SegmentCounts {
+  begun = 0;
+  ended = 0;
+  succeeded = 0;
+  readonly others: Tally = new Map();
+
+  add(key: TallyKey, amount: number): void {
+    if (key === 'begun') this.begun += amount;
+    else if (key === 'ended') this.ended += amount;
+    else if (key === 'succeeded') this.succeeded += amount;
+    else this.others.set(key, (this.others.get(key) ?? 0) + amount);
+  }
+
+  *[Symbol.iterator](): Generator<readonly [TallyKey, number]> {
+    for (const key of ['begun', 'ended', 'succeeded'] as const) if (this[key] > 0) yield [key, this[key]];
+    yield* this.others;
+  }
+}
+
 /** A step or a scenario, with the counts from which rates are computed. */
 export interface HasTallies {
   /**
@@ -19,7 +39,7 @@ export interface HasTallies {
    * of rate thresholds divide a run into segments, and the key is the first second of the segment in which they began.
    * Undefined if the run does not measure them (`CountingRules.hasLoadRates`).
    */
-  duringLoad?: Map<number, Tally> | undefined;
+  duringLoad?: Map<number, SegmentCounts> | undefined;
 }
 
 export interface EncodedTallies {
@@ -32,10 +52,10 @@ export type Segment = number | null;
 /** Counts a request or an iteration that began in this segment. Does nothing if it began after the load. */
 export function tally(into: HasTallies, segment: Segment, key: TallyKey, amount = 1): void {
   if (segment === null) return;
-  const segments = (into.duringLoad ??= new Map<number, Tally>());
+  const segments = (into.duringLoad ??= new Map<number, SegmentCounts>());
   let counts = segments.get(segment);
-  if (counts === undefined) segments.set(segment, (counts = new Map<TallyKey, number>()));
-  counts.set(key, (counts.get(key) ?? 0) + amount);
+  if (counts === undefined) segments.set(segment, (counts = new SegmentCounts()));
+  counts.add(key, amount);
 }
 
 export function addTallies(into: HasTallies, { duringLoad }: HasTallies): void {
@@ -60,7 +80,7 @@ export function talliedIn(
 /** Equal tallies have equal JSON text. */
 export function encodeTallies({ duringLoad }: HasTallies): EncodedTallies {
   if (duringLoad === undefined) return {};
-  const inOrder = (counts: Tally): Record<string, number> =>
+  const inOrder = (counts: SegmentCounts): Record<string, number> =>
     Object.fromEntries([...counts].sort(([one], [other]) => (String(one) < String(other) ? -1 : 1)));
   return { duringLoad: Object.fromEntries([...duringLoad].map(([segment, counts]) => [segment, inOrder(counts)])) };
 }
