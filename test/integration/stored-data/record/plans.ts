@@ -75,6 +75,7 @@ export function fullPlan({ version, baseUrl, model, durationSecs }: PlanOptions)
       ...(model === 'concurrent' && { workers: 9 }),
       ...since('0.4.0', { cookies: 'perIteration' }),
       ...since('0.8.0', { allowLost: '1%' }),
+      ...since('0.10.0', { splitBy: { instance: { header: 'X-Instance' }, buyer: '${login}' } }),
     },
     load: model === 'rps' ? { model, target: 24, ...since('0.8.0', { arrivals: 'random' }) } : { model },
     ...since('0.2.0', {
@@ -85,6 +86,7 @@ export function fullPlan({ version, baseUrl, model, durationSecs }: PlanOptions)
         { metric: 'requests', expect: 'count > 0', from: '1s' },
         ...itemSince('0.5.0', { metric: 'ids', expect: 'count > 0' }),
         ...itemSince('0.6.0', { metric: 'responseTime', expect: 'p95 < baseline' }),
+        ...itemSince('0.10.0', { metric: 'responseTime', each: 'instance', expect: 'p50 < 10s' }),
       ],
     }),
     ...since('0.3.0', {

@@ -54,7 +54,8 @@ function answer(step: string, number: number, response: ServerResponse): void {
   } else {
     const status = step === 'pay' && number % 3 === 0 ? 503 : 200;
     const note = step === 'item' && number % 5 === 0 ? 'missing' : '${item}';
-    response.writeHead(status, { 'content-type': 'application/json', 'server-timing': 'db;dur=3' });
+    const splits = { 'x-instance': `web-${number % 3}`, 'x-cache': number % 2 === 0 ? 'HIT' : 'MISS' };
+    response.writeHead(status, { 'content-type': 'application/json', 'server-timing': 'db;dur=3', ...splits });
     response.end(JSON.stringify({ id: number, note }));
   }
 }
