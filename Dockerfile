@@ -19,7 +19,7 @@ RUN npm ci --workspace tutti-node --include-workspace-root --omit=dev --omit=opt
   && chown 1000:1000 /data /compiled
 
 FROM ${NODE_IMAGE}
-ARG VERSION=0.9.0
+ARG VERSION=0.10.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="tutti" \
   org.opencontainers.image.description="One HTTP load test from many machines, as if they were one" \

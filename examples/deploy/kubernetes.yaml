@@ -69,7 +69,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: tutti }
       containers:
         - name: node
-          image: registry.example/tutti:0.9.0
+          image: registry.example/tutti:0.10.0
           env:
             - name: CLUSTER_NODE_ID
               valueFrom: { fieldRef: { fieldPath: metadata.name } }

@@ -1,7 +1,7 @@
 # Three nodes on three clients of a Nomad cluster. They find each other by Consul. Build the image in a clone, and start them:
-#   docker build --platform linux/amd64 -t registry.example/tutti:0.9.0 . && docker push registry.example/tutti:0.9.0
+#   docker build --platform linux/amd64 -t registry.example/tutti:0.10.0 . && docker push registry.example/tutti:0.10.0
 #   nomad var put nomad/jobs/tutti cluster_secret=$(openssl rand -hex 16) api_token=$(openssl rand -hex 16)
-#   nomad job run -var image=registry.example/tutti:0.9.0 tutti.nomad.hcl
+#   nomad job run -var image=registry.example/tutti:0.10.0 tutti.nomad.hcl
 # The cluster's secret encrypts the traffic between the nodes. If others can read the traffic to the API, also set up
 # HTTPS as in docs/reference/security.md.
 # Before the start, configure on each client which node it runs (a, b or c), and a folder for its data that user 1000 can
