@@ -58,6 +58,11 @@ export function prepareBaseline(
   const limits = limitsOf(parts);
   const taken = { ...(limits.length > 0 && { name: nameOf(reports) }), limits, ...responsesIn(report, plan) };
   if (isUnused) return { kind: 'unused', ...acceptedPagesOf(newest), ...taken };
+  if (report.run.fingerprint?.mix === undefined)
+    say(
+      'the baseline is from an earlier release, so tutti cannot tell whether pauses, loops or conditions have changed',
+      'warning',
+    );
   const { agreed = [report.run.fingerprint?.thresholds] } = options;
   return {
     kind: 'compared',

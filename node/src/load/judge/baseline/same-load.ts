@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { sumBy } from '../../../lib/sum.ts';
 import { clip } from '../../../lib/text/clip.ts';
 import { hashOfText } from '../../../lib/text/hash.ts';
 import { describeLoad } from '../../plan/describe-load.ts';
@@ -37,11 +38,12 @@ export function lacksThreshold({ baselineThresholds = [] }: Plan, earlier: reado
 
 /** Says why a plan cannot be compared with an earlier run, or returns null. `regions` send its load, if they are known yet. */
 export function obstacleTo(plan: Plan, report: RunReport, regions?: readonly string[]): string | null {
-  const { load, mix = mixDigest(plan) } = report.run.fingerprint ?? {};
+  const { load, mix } = report.run.fingerprint ?? {};
+  const hasSameMix = mix === undefined ? showsMixOf(plan, report) : mix === mixDigest(plan);
   return (
     (regions ? regionChange(plan, regions, report) : null) ??
     loadObstacle(plan, report.run, load) ??
-    (mix === mixDigest(plan) ? null : 'the weights, steps, loops, conditions or pauses have changed') ??
+    (hasSameMix ? null : 'the weights, steps, loops, conditions or pauses have changed') ??
     queryChange(plan, report)
   );
 }
@@ -88,6 +90,26 @@ function mixDigest({ scenarios }: Plan): string {
     nodesOf(wholeFlowOf(scenario)).flatMap(shapeOf),
   ]);
   return digestOf(mix);
+}
+
+/** Lost iterations, and those that the end cuts off, can move a scenario's share by this much, beside chance. */
+const shareTolerance = 0.02;
+
+/** A result up to 0.9.0 has no digest of its mix, but it lists the steps, and its iterations show the weights. */
+function showsMixOf(plan: Plan, { scenarios }: RunReport): boolean {
+  const stepCounts = (all: readonly { readonly steps: readonly unknown[] }[]): string =>
+    all.map(({ steps }) => steps.length).join();
+  if (stepCounts(scenarios) !== stepCounts(plan.scenarios)) return false;
+  const iterationsOf = (at: number): number => scenarios[at]!.succeeded + scenarios[at]!.failed;
+  const weightOf = (at: number): number => plan.scenarios[at]!.weight;
+  return schedulesOf(plan).every(({ scenarios: sharing }) => {
+    const [iterations, weights] = [sumBy(sharing, iterationsOf), sumBy(sharing, weightOf)];
+    return sharing.every((at) => {
+      const share = weightOf(at) / weights;
+      const byChance = 1 + 3 * Math.sqrt(iterations * share * (1 - share));
+      return Math.abs(iterationsOf(at) - iterations * share) <= iterations * shareTolerance + byChance;
+    });
+  });
 }
 
 /**

@@ -10,5 +10,14 @@ export function resultOf(plan: Plan, hasFingerprint = true): RunReport {
   const report = buildReport(input());
   const { fingerprint: _, ...sample } = report.run;
   const run = { ...sample, load: describeLoad(plan), plannedDurationMs: plan.durationMs };
-  return { ...report, run: { ...run, ...(hasFingerprint && { fingerprint: fingerprintOf(plan) }) } };
+  if (hasFingerprint) return { ...report, run: { ...run, fingerprint: fingerprintOf(plan) } };
+  const [scenario] = report.scenarios;
+  const scenarios = plan.scenarios.map(({ name, weight, steps }) => ({
+    ...scenario!,
+    name,
+    succeeded: 5 * weight,
+    failed: 0,
+    steps: steps.map(() => scenario!.steps[0]!),
+  }));
+  return { ...report, run, scenarios };
 }

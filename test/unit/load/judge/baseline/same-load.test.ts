@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { fingerprintOf, isBroken, obstacleTo, withComparison } from '../../../../../node/src/load/baselines.ts';
+import {
+  fingerprintOf,
+  isBroken,
+  obstacleTo,
+  prepareBaseline,
+  withComparison,
+} from '../../../../../node/src/load/baselines.ts';
 import { planOf } from '../../plan/a-plan.ts';
 import { node } from '../../result/sample.ts';
 import { resultOf } from './result-of.ts';
@@ -61,6 +67,47 @@ describe('the load of a baseline', () => {
     expect(new Set(mixes.map((steps) => mixOf(steps))).size).toBe(mixes.length);
     expect(mixOf(`{ name: both, steps: [${get}, ${get}] }`)).toBe(mixOf(mixes[0]!));
     expect(obstacle({ steps: mixes[0] }, { steps: mixes[1] })).toContain('pauses have changed');
+  });
+});
+
+describe('the mix of a baseline from 0.9.0', () => {
+  const weighted = (...weights: number[]) =>
+    planOf(`config: { baseUrl: 'https://shop.example', duration: 20s }
+load: { model: rps, target: 7 }
+scenarios: [${weights.map((weight, at) => `{ name: s${at}, weight: ${weight}, steps: [{ request: { path: /a } }] }`).join()}]`);
+  const changed = 'the weights, steps, loops, conditions or pauses have changed';
+
+  it.each([
+    [[9, 1], [9, 1], null],
+    [[9, 1], [18, 2], null],
+    [[9, 1], [1, 9], changed],
+    [[90, 10], [80, 20], changed],
+    [[9, 1], [9], changed],
+    [[9], [9, 1], changed],
+  ])('with the weights %j, and then %j, gives %s', (before, now, obstacle) => {
+    expect(obstacleTo(weighted(...now), resultOf(weighted(...before), false))).toBe(obstacle);
+  });
+
+  it('allows for iterations that were lost or cut off', () => {
+    const report = resultOf(weighted(900, 100), false);
+    const scenarios = report.scenarios.map((each, at) => ({ ...each, succeeded: each.succeeded - 70 * at }));
+    expect(obstacleTo(weighted(9, 1), { ...report, scenarios })).toBeNull();
+  });
+
+  it('has changed with another number of steps', () => {
+    const steps = '{ request: { path: /a } }, { request: { path: /b } }';
+    expect(obstacleTo(planWith({}), resultOf(planWith({ steps }), false))).toBe(changed);
+  });
+
+  it('is said to be checked only in part', () => {
+    const plan = planWith({ more: 'thresholds: [{ metric: responseTime, expect: p95 < baseline + 20% }]' });
+    const warningsWith = (hasFingerprint: boolean): string => {
+      const said: string[] = [];
+      prepareBaseline(plan, [{ report: resultOf(plan, hasFingerprint), isAccepted: false }], (text) => said.push(text));
+      return said.join();
+    };
+    expect(warningsWith(false)).toContain('cannot tell whether pauses, loops or conditions have changed');
+    expect(warningsWith(true)).not.toContain('cannot tell');
   });
 });
 
