@@ -87,6 +87,19 @@ setup: [{ ${get} }]`;
   });
 
   it.each([
+    ['/?a=1${extra}', '&debug=1', 1],
+    ['/?a=${user}${extra}', '&debug=1&b=2', 1],
+    ['/?a=1&${extra}', 'debug=1', 0],
+    ['/?a=1&${extra}', '&debug=1', 0],
+    ['/?a=${urlEncode(extra)}', '&debug=1', 0],
+    ['/?a=${extra}', 'this & that=1', 0],
+    ['/${extra}', '&debug=1', 0],
+  ])('refuses %s with %s only if the parameter would become part of a value', (path, extra, count) => {
+    const text = `${changed('path: /', `path: '${path}'`)}\nvariables: { extra: '${extra}' }`;
+    expect(refusalsOf(text)).toEqual(Array<unknown>(count).fill(expect.stringContaining('write &${extra}')));
+  });
+
+  it.each([
     ['{model: rps, target: 75, maxInFlight: 225}', 0],
     ['{model: rps, target: 75, maxInFlight: 25, iterations: 25}', 0],
     ['{model: rps, maxInFlight: 200, stages: [{target: 75, duration: 30s}, {target: 75, duration: 3s}]}', 1],

@@ -55,7 +55,7 @@ it('warns of JSON and forms without a Content-Type', () => {
   const warningsOf = (body: string, config = ''): readonly string[] =>
     textsOf(planWarnings(planOf(withOrder(`{method: POST, path: /orders, body: '${body}'}`, config))));
   const ofJson =
-    '"order" sends JSON without a Content-Type, which many servers refuse; write it under "json" instead of "body", or add the header';
+    '"order" sends JSON without a Content-Type, which many servers refuse; add the header, or write the body under "json"';
   expect(warningsOf('user=a&password=b')).toEqual([ofJson.replace('JSON', 'a form').replace('json', 'form')]);
   expect(warningsOf('{"id": 1}')).toEqual([ofJson]);
   expect(warningsOf('{"id": 1}', '\n  customHeaders: content-type:a/b')).toEqual([]);

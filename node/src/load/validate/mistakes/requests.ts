@@ -5,7 +5,7 @@ import { sequencesOf, variablesKnownIn } from '../../plan/flow.ts';
 import type { Plan, Scenario, Step } from '../../plan/plan.ts';
 import { planLimits } from '../../plan/limits.ts';
 import { functionNames } from '../../syntax/expression-text.ts';
-import { isSecretName, scanTemplate, variablesOf } from '../../syntax/template.ts';
+import { isSecretName, sampleText, scanTemplate, variablesOf } from '../../syntax/template.ts';
 import { hasVariableMethod } from '../../syntax/values/methods.ts';
 import { headerOf, requestOf, type RequestSpec, headerNamesOf } from '../../plan/steps.ts';
 import type { Mistake } from '../../plan/mistake.ts';
@@ -23,6 +23,7 @@ export function requestMistakes(plan: Plan): readonly Mistake[] {
       return [
         ...typographicQuote(step, request),
         ...templatesInQueryNames(step, request),
+        ...parametersInValues(plan, step, request),
         ...(step.kind === 'grpc' ? idleMetadata(step.name, request) : []),
         ...mislabelledJson(plan, step),
         ...mislabelledEncoding(plan, step),
@@ -48,6 +49,21 @@ const templatesInQueryNames = ({ name: step }: Step, { queryParams }: RequestSpe
       fragment: name,
       message: `the names in "queryParams" are not templates, so "${step}" would send a \${...} as text; move that parameter to "path", with urlEncode() for a value or $\${ for the text`,
     }));
+
+/** Finds `?a=1${extra}` with a fixed value such as `&debug=1`, whose `&` would be encoded. */
+function parametersInValues({ variables = [] }: Plan, step: Step, { path, rawPath }: RequestSpec): readonly OfStep[] {
+  const parameters = variables.filter(({ text }) => /^&[^&=\s]+=/.test(text));
+  if (parameters.length === 0 || rawPath) return [];
+  const { parts } = scanTemplate(path);
+  return parts.flatMap((part, at) => {
+    if (typeof part === 'string' || !parameters.some(({ name }) => name === part.variable)) return [];
+    const lastPair = /[?&]([^?&]*)$/.exec(sampleText(parts.slice(0, at)))?.[1];
+    if (lastPair?.includes('=') !== true) return [];
+    const name = part.variable;
+    const message = `"${step.name}" would send ${name} as part of the value before it, with its & encoded; for a parameter of its own, write &\${${name}} and leave the & out of the variable, and for a value, write \${urlEncode(${name})}`;
+    return [{ keys: [step.kind, 'path'], message }];
+  });
+}
 
 function idleMetadata(step: string, { headers }: RequestSpec): readonly OfStep[] {
   return headers.flatMap(({ name, value }) => {
@@ -127,7 +143,7 @@ function bodyFileCheck(plan: Plan): (sequence: Scenario, step: Step) => readonly
         functionNames.includes(name),
     );
     if (found === undefined) return [];
-    const message = `"${step.name}" would send ${file.name} as it is, so \${${found}} in it stays text; write "bodyTemplate" instead of "bodyFile", and $\${ in the file for any text`;
+    const message = `"${step.name}" would send ${file.name} as it is, so \${${found}} in it stays text; write "bodyTemplate" instead of "bodyFile", with a Content-Type, and $\${ in the file for any text`;
     return [{ keys: ['request', 'bodyFile'], message }];
   };
 }

@@ -47,7 +47,7 @@ function withoutContentType(step: Step): readonly Warning[] {
     warning(
       'missing_content_type',
       `step:*/${name}`,
-      `"${name}" sends ${kind} without a Content-Type, which many servers refuse; write it under "${key}" instead of "body", or add the header`,
+      `"${name}" sends ${kind} without a Content-Type, which many servers refuse; add the header, or write the body under "${key}"`,
     ),
   ];
 }
