@@ -50,7 +50,8 @@ export async function chooseBaseline(
   const baseline = prepareBaseline(plan, runs, say, use);
   const { obstacle } = baseline;
   if (obstacle !== undefined) {
-    if (set === null) throw cannotCompare(obstacle, 'Name a run with the same test, or add --accept once');
+    const forFile = 'Name a run with the same test, or add --accept once and name that result from then on';
+    if (set === null) throw cannotCompare(obstacle, forFile);
     if (runs !== null) throw cannotCompare(obstacle);
     const cause = set.isHistory ? 'keeps only its newest runs' : 'has later runs, but no pass';
     throw cannotCompare(`${obstacle}: ${set.title} ${cause}`, 'Test a revision that you trust, with --accept');
