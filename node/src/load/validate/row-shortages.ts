@@ -85,7 +85,7 @@ export function usersOf(plan: Plan, takers: readonly number[]): number {
     const { load, workers, scenarios } = schedule;
     const own = scenarios.filter((at) => takers.includes(at));
     if (own.length === 0) return 0;
-    if (load.model === 'concurrent') return workers!;
+    if (load.model === 'concurrent') return Math.min(workers!, load.iterations ?? Infinity);
     const thinkMs = sum(own.map((at) => shareOf(plan, schedule, at) * journeyMs(plan.scenarios[at]!)));
     const busy = Math.max(1, Math.ceil((load.ratePerSecond * thinkMs) / 1000));
     return Math.min(busy, workers ?? Infinity, iterationsOf(plan, own));

@@ -87,6 +87,19 @@ setup: [{ ${get} }]`;
   });
 
   it.each([
+    [1, 0],
+    [2, 1],
+  ])('counts no rows for users that get none of %d iterations', (iterations, count) => {
+    const text = `config: { baseUrl: 'https://shop.example' }
+load: { model: concurrent, users: 2, iterations: ${iterations} }
+scenarios:
+  - name: shop
+    dataFile: { rows: [{ id: a }], strategy: unique }
+    steps: [{ request: { path: '/login/\${id}' }, cache: { ttl: 60m } }, { request: { path: / } }]`;
+    expect(refusalsOf(text)).toHaveLength(count);
+  });
+
+  it.each([
     ['/?a=1${extra}', '&debug=1', 1],
     ['/?a=${user}${extra}', '&debug=1&b=2', 1],
     ['/?a=1&${extra}', 'debug=1', 0],
