@@ -30,6 +30,8 @@ import {
   submission,
   useFakeProject,
 } from './fake-project.ts';
+import { fingerprintOf } from '../../../../node/src/load/baselines.ts';
+import { planOf } from '../../load/plan/a-plan.ts';
 
 useFakeProject();
 
@@ -110,7 +112,7 @@ describe('run', () => {
     await expect(start({}, { baseline }).code).rejects.toThrow('this run cannot be compared');
     expect(own.record).toBeNull();
     const regions = flags.regions.split(',');
-    const run = { ...report.run, load: '5 iterations/s', plannedDurationMs: 600_000 };
+    const run = { ...report.run, fingerprint: fingerprintOf(planOf(text)) };
     const [nodesThen, regionsThen] = [report.nodes, report.regions].map(([first]) =>
       regions.map((region) => ({ ...first, region })),
     );
