@@ -29,7 +29,7 @@ async function openService(): Promise<{ delayMs: number; requests: number; planW
   const service = {
     delayMs: 100,
     requests: 0,
-    // Users that wait for their responses are never late, so a busy machine leaves the run valid.
+    // Users that wait for their responses never send late. They can still read late, so this file runs alone.
     planWith: (step: string) => `version: '1.0'
 metadata: { name: shop }
 config: { baseUrl: 'http://127.0.0.1:${(server.address() as AddressInfo).port}', timeout: 60s }
