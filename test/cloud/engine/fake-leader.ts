@@ -1,6 +1,9 @@
 import { newestFormat } from '../../../node/src/cluster/state/formats.ts';
 import { newestRules } from '../../../node/src/load/result/compat/counting-rules.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
+import { withComparison } from '../../../node/src/load/baselines.ts';
+import type { Baseline } from '../../../node/src/load/plan/plan.ts';
+import { notesIn } from '../../../node/src/server/plan-source/stack.ts';
 import { input, node } from '../../unit/load/result/sample.ts';
 import { regions } from '../proof/stacks.ts';
 import type { PulumiSandbox } from './sandbox.ts';
@@ -14,6 +17,8 @@ export class FakeLeader {
   /** The region under which the results list their measurements. A baseline needs one of the stack. */
   measuredRegion = regions[0]!;
   readonly #submissions: string[] = [];
+  /** The baseline that came with the last plan. */
+  #baseline: Baseline | null = null;
   /** The results bucket may not exist yet when a plan arrives. */
   readonly #unwritten: [name: string, text: string][] = [];
 
@@ -27,8 +32,13 @@ export class FakeLeader {
       this.#record(1, 'started');
       if (this.verdict !== null) this.end(this.verdict);
     };
-    google.storage.onUpload = (bucket, { name, generation }) => {
-      if (name === 'plan.yaml' && bucket.includes(`tutti-${stack}`)) waiting = `gs://${bucket}/${name}#${generation}`;
+    google.storage.onUpload = (bucket, { name, generation, metadata }) => {
+      if (name === 'plan.yaml' && bucket.includes(`tutti-${stack}`)) {
+        waiting = `gs://${bucket}/${name}#${generation}`;
+        const { baselineObject } = notesIn(metadata ?? {});
+        const stored = baselineObject === undefined ? undefined : google.objects.get(`${bucket}/${baselineObject}`)!;
+        this.#baseline = stored ? (JSON.parse(stored.text) as Baseline) : null;
+      }
       if (name === 'plan.yaml.stop') this.#record(3, 'stopping', `gs://${bucket}/${name}#${generation}`);
       answer();
     };
@@ -62,10 +72,8 @@ export class FakeLeader {
     );
     const run = { ...input().run, id: `run-${this.runs}`, submission: this.#submissions.at(-1)! };
     const measured = input().regions.map((each) => ({ ...each, region: this.measuredRegion }));
-    const report = {
-      ...buildReport(input({ run, nodes, regions: measured })),
-      verdict: { kind, reasons: [] },
-    };
+    const judged = { ...buildReport(input({ run, nodes, regions: measured })), verdict: { kind, reasons: [] } };
+    const report = this.#baseline === null ? judged : withComparison(judged, this.#baseline);
     this.#unwritten.push([
       `${this.#time}-${run.id}.json`,
       JSON.stringify({ ...report, run: { ...report.run, rules: newestRules } }),
