@@ -1,11 +1,11 @@
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, type TestContext } from 'vitest';
 import { FakeLeader } from '../../cloud/engine/fake-leader.ts';
 import { useRelease } from '../../cloud/engine/release.ts';
 import { PulumiSandbox } from '../../cloud/engine/sandbox.ts';
 import type { Stack } from '../../cloud/engine/stack.ts';
-import { small, stackWith } from '../../cloud/proof/stacks.ts';
+import { plan, small, stackWith } from '../../cloud/proof/stacks.ts';
 import type { ResourceHooks } from '../../cloud/provider/fake-project.ts';
 import { availableOrSkip } from '../../support/available.ts';
 import { owner, Principal } from '../../support/cloud/iam/principal.ts';
@@ -100,9 +100,13 @@ it('the result of a stack of 0.6.0 answers until its test changes or is replaced
 
 it('a lenient stack of 0.7.0 becomes strict without a run, and keeps its baseline', { timeout }, async (test) => {
   const { sandbox, stack, up } = await open(test);
-  appendFileSync(
+  // That release kept no digest of the mix, so the plan needs the scenarios that the fake leader's results have.
+  const step = '{ request: { method: GET, path: / } }';
+  writeFileSync(
     join(sandbox.directory, 'plan.yaml'),
-    'thresholds: [{ metric: responseTime, expect: p95 < baseline + 20% }]\n',
+    `${plan.replace(/^scenarios:.*\n/m, '')}scenarios: [{ name: browse, steps: [${step}, ${step}] }, { name: buy, steps: [${step}] }]
+thresholds: [{ metric: responseTime, expect: p95 < baseline + 20% }]
+`,
   );
   await stack.configure({ 'tutti:baseline': 'lastPassed' });
   const useCurrent = useRelease(sandbox, 'seventh');
