@@ -94,7 +94,8 @@ async function deployNext(
   const senders = Object.keys(growthOf(addresses, await world.seenByTarget()));
   assert.deepEqual(new Set(senders), new Set(outputsSchema.parse(outputs).nodes.map(({ externalIp }) => externalIp)));
 
-  const isCompared = !printed.includes('the load now also comes from');
+  // Pulumi also prints the previous summary, so only the warning speaks of this run.
+  const isCompared = !/the load now also comes from \S+, so this test fails/.test(printed);
   const baseline = earlier.findLast(({ exitCode }) => isCompared && exitCode === 0)?.report.run;
   assert.equal(/run-\w+/.exec(report.run.baseline ?? '')?.[0], baseline?.id, printed);
   say(
