@@ -23,6 +23,7 @@ export class Strand {
   readonly #iteration: Iteration;
   #outer: Lookup;
   #round = '';
+  #parent: Strand | null = null;
 
   constructor(iteration: Iteration, outer: Lookup) {
     this.#iteration = iteration;
@@ -130,6 +131,7 @@ export class Strand {
 
   #fork(): Strand {
     const strand = new Strand(this.#iteration, this.lookup);
+    strand.#parent = this;
     strand.#round = this.#round;
     return Object.assign(strand, { rows: new Map(this.rows), nowMs: this.nowMs, slackMs: this.slackMs });
   }
@@ -279,7 +281,13 @@ export class Strand {
 
   #build(request: Request): Built {
     const { plan, scenario } = this.#iteration;
-    return build(request, plan.config.customHeaders ?? {}, scenario.auth ?? plan.config.auth, this.lookup);
+    const auth = scenario.auth ?? plan.config.auth;
+    return build(request, plan.config.customHeaders ?? {}, auth, this.lookup, (name) => this.#hasUnset(name));
+  }
+
+  #hasUnset(name: string): boolean {
+    if (this.variables.has(name)) return this.variables.get(name) === undefined;
+    return this.#parent !== null && this.#parent.#hasUnset(name);
   }
 
   #next(path: string): Exchange | undefined {

@@ -21,20 +21,21 @@ export function build(
   customHeaders: Record<string, string>,
   auth: Auth | undefined,
   lookup: Lookup,
+  wasUnset: (name: string) => boolean,
 ): Built {
   const { type, body } = bodyOf(request, lookup);
   const headers = new Map<string, string | undefined>([['content-type', type]]);
-  // These headers are left out until their variables are set.
+  const own = Object.keys(request.headers ?? {}).map((name) => name.toLowerCase());
+  /** Such a header is left out until its variables are set, but fails the step once an extraction has unset one. */
+  const setGeneral = (name: string, valueOf: (lookup: Lookup) => string): void => {
+    const read: string[] = [];
+    const value = attempt(() => valueOf((variable) => (read.push(variable), lookup(variable))));
+    if (value === undefined && read.some(wasUnset) && !own.includes(name)) throw new Failure(`${name} has no value`);
+    headers.set(name, value);
+  };
   for (const [name, value] of Object.entries(customHeaders))
-    headers.set(
-      name.toLowerCase(),
-      attempt(() => render(value, lookup)),
-    );
-  if (auth)
-    headers.set(
-      'authorization',
-      attempt(() => authorization(auth, lookup)),
-    );
+    setGeneral(name.toLowerCase(), (each) => render(value, each));
+  if (auth) setGeneral('authorization', (each) => authorization(auth, each));
   for (const [name, value] of Object.entries(request.headers ?? {}))
     headers.set(name.toLowerCase(), value === null ? undefined : render(value, lookup));
   const [, path, query] = /^(.*?)(?:\?q=(.*))?$/.exec(request.path)!;
