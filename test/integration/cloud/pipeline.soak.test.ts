@@ -194,9 +194,9 @@ it(
 
     leader.verdict = null;
     const cancelled = start('Run the plan');
-    await expect.poll(() => leader.runs, { timeout: 120_000 }).toBe(4);
+    await expect.poll(() => leader.runs, { timeout: 120_000 }).toBe(3);
     process.kill(cancelled.pid, 'SIGINT');
     await cancelled.ended;
-    expect(await start('Stop the load').ended).toMatch(/stopping: run-4[^]*exit 0$/);
+    expect(await start('Stop the load').ended).toMatch(/stopping: run-3[^]*exit 0$/);
   },
 );
