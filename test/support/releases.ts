@@ -20,9 +20,10 @@ export const releases = {
   seventh: '36f64d77afef6389e21ee2962aafa17f306b4e32',
   eighth: '84900b2ff319be783dbdfc25c36b95c086d7c380',
   ninth: '3560d069988c413e174fe5a0827e3f98628a38dc',
+  tenth: '1381e6c3d2790749f95805d54d71859b3a18a124',
 } as const;
 export type Release = keyof typeof releases;
-/** The latest release, 0.9.0, which an upgrade to the current source starts from. */
+/** The release before the current source, 0.9.0, which an upgrade starts from. */
 export const previousRelease: Release = 'ninth';
 const parts = ['package.json', 'package-lock.json', '.npmrc', 'node', 'proto', 'scripts'];
 const installTimeoutMs = 1_800_000;
