@@ -39,6 +39,7 @@ it(
     const old = githubText
       .replace('--baseline tutti-results', '--baseline "$(ls tutti-results/latest.json || echo tutti-results)"')
       .replace("github.event_name == 'push' &&", "!cancelled() && hashFiles('result.json') != '' &&")
+      .replace(`! grep -q '"joins": true' ../result.json`, 'false')
       .replace('steps.keep.outcome', '!cancelled() && steps.keep.outcome');
     const all = await playHistory(firstSeed, 60, new GitHub(old), await StandIn.start());
     const { share, text } = failuresOf(all, 'slowAgain');
