@@ -62,6 +62,8 @@ it.for<Mix>([
     const released = await releaseOrSkip(context, release);
     const [cluster, recorder] = [await clusterForTest(3), await recorderForTest()];
     const start: Start = (id, program) => cluster.startNode(id, {}, environment, program);
+    // With a secret, only a connection that the old node opens shows its release for certain.
+    const named = 'CLUSTER_SECRET' in environment ? /from \S+ runs tutti 0\.9\.0/ : /at \S+ runs tutti 0\.9\.0/;
     const replace = async (id: string): Promise<void> => {
       await cluster.processes.kill(id, 'SIGTERM');
       start(id);
@@ -69,9 +71,7 @@ it.for<Mix>([
         (await cluster.health(id)).problems.some(({ reason }) => remedy.test(reason)),
       );
       await logsRemedy(cluster, id);
-      await cluster.until(`${id} to name the old release`, () =>
-        cluster.log(id).some(({ msg }) => /from \S+ runs tutti 0\.9\.0/.test(msg)),
-      );
+      await cluster.until(`${id} to name the old release`, () => cluster.log(id).some(({ msg }) => named.test(msg)));
     };
     const expectSplit = (pair: readonly [string, string], single: string): Promise<unknown> =>
       cluster.until(`${pair.join(' and ')} to have a leader without ${single}`, async () => {
