@@ -23,7 +23,8 @@ async function listen(target: Target): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-async function checkCommand(command: readonly string[], seed: number, directory: string): Promise<void> {
+/** Returns whether the plan has run. Some drawn plans have a mistake that tutti refuses, which the simulation judges. */
+async function checkCommand(command: readonly string[], seed: number, directory: string): Promise<boolean> {
   const plan = generatePlan(seed, [...dependOnTime, ...needSettings]);
   const target = new Target(plan);
   target.origins = { home: await listen(target), away: await listen(target) };
@@ -34,9 +35,12 @@ async function checkCommand(command: readonly string[], seed: number, directory:
   const out = join(folder, 'result.json');
   const options = [...overrides.flatMap((each) => ['--var', each.join('=')]), '--out', out];
   const { stderr } = await tutti([...command, join(folder, 'plan.yaml'), ...options], { GENERATORS: '2' });
-  expect(target.exchanges.length, stderr).toBeGreaterThan(0);
+  const isRefused = stderr.includes('no load was sent');
+  expect(target.exchanges.length === 0, stderr).toBe(isRefused);
+  if (isRefused) return false;
   const outcome = { exchanges: target.exchanges, report: JSON.parse(readFileSync(out, 'utf8')) as RunReport };
   expect(() => checkRun(plan, outcome, Infinity, Infinity), `${command[0]!}, seed ${seed}`).not.toThrow();
+  return true;
 }
 
 /** The soak's plans take two minutes alone, and over five beside other clusters. */
@@ -47,6 +51,12 @@ it('the real command and a real cluster send what the model says for generated p
   for (const { id } of cluster.members) cluster.startNode(id);
   await cluster.formed();
   const commands = [['run'], ['submit', '--wait', '--node', cluster.members[0]!.api]];
-  for (let seed = 1; seed <= byDepth({ all: 3, soak: 8 }); seed++)
-    await Promise.all(commands.map((command) => checkCommand(command, seed, cluster.directory)));
+  const wanted = byDepth({ all: 3, soak: 8 });
+  let ran = 0;
+  for (let seed = 1; ran < wanted && seed <= 2 * wanted; seed++) {
+    const [alone, submitted] = await Promise.all(commands.map((each) => checkCommand(each, seed, cluster.directory)));
+    expect(submitted, `both commands accept or refuse seed ${seed}`).toBe(alone);
+    if (alone) ran++;
+  }
+  expect(ran).toBe(wanted);
 });
