@@ -117,13 +117,17 @@ async function readingWith(seed: number, faults: readonly Fault[]): Promise<Read
   return sim.run('n0')!.readings?.[0] ?? { name: 'queue', series: [], missing: 'the run was aborted' };
 }
 
+/** A wall clock is believed if it is within a second of the source's answer, which takes up to 200 ms. */
+const toleranceMs = 1_200;
+
 /** A reading that passes any threshold must have the first and the last moments of the load, each at its true time. */
 function outcomeOf({ series, missing }: Reading): string {
   if (missing !== undefined) return /has restarted|has jumped|was aborted/.exec(missing)?.[0] ?? missing;
   const { samples } = series[0]!;
   const { min, max } = figuresOfSamples(samples)!;
-  const isInPlace = samples.every(([atMs, secs]) => Math.abs(atMs - 1_000 * secs) < 500);
-  return isInPlace && 1_000 * min < scrapeMs + 500 && 1_000 * max > durationMs - 500 ? 'true' : JSON.stringify(samples);
+  const isInPlace = samples.every(([atMs, secs]) => Math.abs(atMs - 1_000 * secs) < toleranceMs);
+  const isWhole = 1_000 * min < scrapeMs + toleranceMs && 1_000 * max > durationMs - toleranceMs;
+  return isInPlace && isWhole ? 'true' : JSON.stringify(samples);
 }
 
 it.each<readonly [readonly Fault[], readonly string[]]>([
