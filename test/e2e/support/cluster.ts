@@ -7,12 +7,13 @@ import type { RunProgress } from '../../../node/src/cluster/coordinator/run-serv
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { Processes } from '../../../scripts/lib/processes.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
+import { byDepth } from '../../support/depth.ts';
 import { endWithUs } from '../../support/end-with-us.ts';
 import { freePorts } from '../../support/ports.ts';
 import { tuttiPath } from '../../support/tutti-path.ts';
 
 /** Far longer than anything here takes, even on a busy machine. Each wait says what did not happen. */
-const waitMs = 120_000;
+const waitMs = byDepth({ all: 120_000, soak: 360_000 });
 /**
  * How long a run may stay aborted before a test that waits for another state fails: the next run may be about to start.
  */
