@@ -17,14 +17,14 @@ metrics: { queue: { query: queue } }`;
 class Source {
   errorMs: number;
   readonly #sim: SimulatedCluster;
-  readonly #samples: (readonly [unixMs: number, value: number])[] = [];
+  readonly #samples: (readonly [unixMs: number, worldMs: number])[] = [];
   /** By the clock of the world. */
   startMs: number | null = null;
 
   constructor(sim: SimulatedCluster, errorMs: number) {
     this.#sim = sim;
     this.errorMs = errorMs;
-    for (let agoMs = 2_000_000; agoMs > 0; agoMs -= scrapeMs) this.#samples.push([this.#unixMs - agoMs + 1, -1_000]);
+    for (let agoMs = 2_000_000; agoMs > 0; agoMs -= scrapeMs) this.#samples.push([this.#unixMs - agoMs + 1, -agoMs]);
     sim.world.after(sim.world.random.between(0, scrapeMs), () => this.#scrape());
   }
 
@@ -35,9 +35,13 @@ class Source {
   #scrape(): void {
     const { world } = this.#sim;
     // Prometheus drops a sample that is older than the last one.
-    if (this.#unixMs > (this.#samples.at(-1)?.[0] ?? 0))
-      this.#samples.push([this.#unixMs, this.startMs === null ? -1_000 : (world.nowMs - this.startMs) / 1_000]);
+    if (this.#unixMs > (this.#samples.at(-1)?.[0] ?? 0)) this.#samples.push([this.#unixMs, world.nowMs]);
     world.after(scrapeMs, () => this.#scrape());
+  }
+
+  /** The test may learn the start only seconds later, from a new leader, so a value is computed when it is asked for. */
+  #valueAt(worldMs: number): number {
+    return this.startMs === null || worldMs < this.startMs ? -1_000 : (worldMs - this.startMs) / 1_000;
   }
 
   #answer(path: string): object {
@@ -47,7 +51,7 @@ class Source {
     for (let secs = Number(start); secs <= Number(end) && !/unless|== 0/.test(query); secs += Number(step)) {
       const sample = this.#samples.findLast(([ms]) => ms <= 1_000 * secs);
       if (sample && sample[0] > 1_000 * secs - 300_000)
-        values.push([secs, String(query.includes('timestamp(') ? sample[0] / 1_000 : sample[1])]);
+        values.push([secs, String(query.includes('timestamp(') ? sample[0] / 1_000 : this.#valueAt(sample[1]))]);
     }
     return { resultType: 'matrix', result: values.length === 0 ? [] : [{ metric: {}, values }] };
   }
@@ -92,6 +96,8 @@ async function readingWith(seed: number, faults: readonly Fault[]): Promise<Read
   };
   const restart = (some: readonly string[]): void => {
     for (const id of some) sim.kill(id);
+    // A real follower has given up its leader long before that machine can return with another clock.
+    for (const { consensus } of sim.nodes.values()) consensus.loseLeadership('the leader has ended');
     for (const id of some) sim.boot(id);
   };
   const causes: Record<Fault, () => void> = {
