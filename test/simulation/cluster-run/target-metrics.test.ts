@@ -9,11 +9,13 @@ import { byDepth } from '../../support/depth.ts';
 import { planText, SimulatedCluster } from './simulated-cluster.ts';
 
 const [durationMs, scrapeMs, epochMs] = [20_000, 2_000, 1_800_000_000_000];
+/** A wall clock is believed if it is within a second of the source's answer, which takes up to 200 ms. */
+const toleranceMs = 1_200;
 const text = `${planText(3, durationMs / 1_000)}
 monitoring: { prometheus: 'http://127.0.0.1:17401', delay: 15s }
 metrics: { queue: { query: queue } }`;
 
-/** Scrapes the run time in seconds, so each value says when it was really taken. Before the start, that is -1,000. */
+/** Scrapes the run time in seconds, so each value says when it was really taken. Well before the start, that is -1,000. */
 class Source {
   errorMs: number;
   readonly #sim: SimulatedCluster;
@@ -41,7 +43,7 @@ class Source {
 
   /** The test may learn the start only seconds later, from a new leader, so a value is computed when it is asked for. */
   #valueAt(worldMs: number): number {
-    return this.startMs === null || worldMs < this.startMs ? -1_000 : (worldMs - this.startMs) / 1_000;
+    return this.startMs === null || worldMs < this.startMs - toleranceMs ? -1_000 : (worldMs - this.startMs) / 1_000;
   }
 
   #answer(path: string): object {
@@ -122,9 +124,6 @@ async function readingWith(seed: number, faults: readonly Fault[]): Promise<Read
   expect([await sim.untilOver(300_000), sim.bugs]).toEqual([true, []]);
   return sim.run('n0')!.readings?.[0] ?? { name: 'queue', series: [], missing: 'the run was aborted' };
 }
-
-/** A wall clock is believed if it is within a second of the source's answer, which takes up to 200 ms. */
-const toleranceMs = 1_200;
 
 /** A reading that passes any threshold must have the first and the last moments of the load, each at its true time. */
 function outcomeOf({ series, missing }: Reading): string {
