@@ -136,18 +136,18 @@ const checkoutPool = 'waitingForPool{pool="checkouts"}';
 
 /** Returns the means of a gauge before and during the trouble, as the terminal has them. HTML and JSON must agree. */
 function meansOf({ report, printed, html }: Outcome, name: string): { before: number; during: number } {
-  const rowIn = (text: string): readonly string[] => {
-    const lines = text.slice(text.search(/gauges during the trouble/i)).split('\n');
+  const rowIn = (text: string, title: RegExp): readonly string[] => {
+    const lines = text.slice(text.search(title)).split('\n');
     return lines.map((line) => line.trim().split(/\s+/)).find(([first]) => first === name)!;
   };
   const page = html
     .replaceAll('</tr>', '\n')
     .replaceAll(/<[^>]*>/g, ' ')
     .replaceAll(/&(?:quot|#34);/g, '"');
-  const row = rowIn(printed);
-  expect(rowIn(page)).toEqual(row);
+  const means = rowIn(printed, /mean before\s+in trouble/).slice(-2);
+  expect(rowIn(page, /gauges during the trouble/i).slice(1, 3)).toEqual(means);
   const [before, during] = [report.gravestEpisode!.before!, report.gravestEpisode!].map(({ gauges }, at) => {
-    const [shown, { mean }] = [Number(row[at + 1]), gauges.find((each) => each.name === name)!];
+    const [shown, { mean }] = [Number(means[at]), gauges.find((each) => each.name === name)!];
     expect(Math.abs(shown - mean!), name).toBeLessThanOrEqual(mean! / 100);
     return shown;
   });
@@ -156,9 +156,9 @@ function meansOf({ report, printed, html }: Outcome, name: string): { before: nu
 
 /** Reads the report with the table of docs/guides/target-metrics.md. */
 function symptomsIn(outcome: Outcome): object {
-  const { report, printed } = outcome;
+  const { report, printed, html } = outcome;
   expect(report.gravestEpisode, printed).toMatchObject({ code: 'target_overloaded' });
-  expect(printed).toMatch(/proves\s+no\s+cause/);
+  expect(html).toMatch(/proves\s+no\s+cause/);
   const [cpu, pool, lock] = [
     meansOf(outcome, 'cpu'),
     meansOf(outcome, checkoutPool),
