@@ -10,7 +10,7 @@ const tolerance = 1.02;
 const fewUsers = 16;
 /** A single failure may be chance, and says nothing about its user. */
 const minFailuresInARow = 2;
-/** Users are spare if their turns are this long apart, plus twice the longest recent iteration. */
+/** Users are spare if a round takes this long, plus twice the longest recent iteration. */
 const spareAfterMs = 2_000;
 /** The longest iteration is forgotten in this many times its length. */
 const fadingFactor = 4;
@@ -20,6 +20,7 @@ interface Member<User> {
   /** The round in which its next turn is due. */
   due: number;
   startedMs: number;
+  startedRound: number;
   failuresInARow: number;
 }
 
@@ -52,9 +53,7 @@ export class UserRotation<User> {
   /** Begins the turn of a user that is `free`. */
   take(nowMs: number): User {
     const longestMs = Math.max(0, this.#fadedAtMs - nowMs) / fadingFactor;
-    // The start of an iteration decides, because its end would single out the quick users.
-    const staleMs = nowMs - spareAfterMs - 2 * longestMs;
-    while (this.#active > fewUsers && (this.#idle.first?.startedMs ?? Infinity) < staleMs)
+    while (this.#active > fewUsers && this.#roundMs(nowMs) > spareAfterMs + 2 * longestMs)
       this.#spare.push(this.#idle.takeDue(Infinity)!);
     const spare = this.#needsHelp ? this.#spare.pop() : undefined;
     if (spare !== undefined) spare.due = this.#round;
@@ -65,7 +64,7 @@ export class UserRotation<User> {
 
   /** Begins the turn of a new user. */
   add(user: User, nowMs: number): void {
-    this.#begin({ user, due: this.#round, startedMs: nowMs, failuresInARow: 0 }, nowMs);
+    this.#begin({ user, due: this.#round, startedMs: nowMs, startedRound: this.#round, failuresInARow: 0 }, nowMs);
   }
 
   /** Ends the turn of a user. */
@@ -100,9 +99,19 @@ export class UserRotation<User> {
     return next.failuresInARow >= minFailuresInARow && this.#active < fewUsers;
   }
 
+  /**
+   * Returns how long a round has taken for the next user. Its whole wait would single out the quick and the failing users,
+   * who sit out several rounds after a lead, and so would the time since the end of its iteration.
+   */
+  #roundMs(nowMs: number): number {
+    const next = this.#idle.first;
+    return next === undefined ? 0 : (nowMs - next.startedMs) / Math.max(1, this.#round - next.startedRound);
+  }
+
   #begin(member: Member<User>, nowMs: number): void {
     this.#busy.set(member.user, member);
     member.startedMs = nowMs;
+    member.startedRound = this.#round;
     member.due = Math.min(Math.max(member.due, this.#round - maxLag), this.#round + maxLead) + 1;
     this.#round += tolerance / this.#active;
   }

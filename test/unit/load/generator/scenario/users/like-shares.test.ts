@@ -76,29 +76,33 @@ function draw(seed: number) {
 }
 
 describe('under a rate', () => {
-  it.each(seeds)('an instance that fails or is slow gets the share of its users (seed %i)', (seed) => {
-    const { random, usualMs, load, login } = draw(seed);
-    const instances = random.pick([2, 3, 4]);
-    const [broken, brokenFromMs] = [Math.floor(random.between(0, instances)), random.pick([0, 8_000])];
-    const trouble = random.pick([{ status: 500, ms: 5 }, { ms: 3 * usualMs }, { status: 504, ms: 3 * usualMs }]);
-    const isBroken = (session: number): boolean => session % instances === broken;
-    const { from, run } = visit({
-      load,
-      login,
-      seconds: 100,
-      thinkMs: random.pick([0, 1_000]),
-      page: (session, atMs) =>
-        isBroken(session) && atMs >= brokenFromMs ? trouble : { ms: usualMs * random.between(0.7, 1.3) },
-    });
-    const sessions = from(60).map(({ session }) => session);
-    const shareOf = (some: readonly number[]): number => some.filter(isBroken).length / some.length;
-    // Slow users need further users beside them, which join gradually.
-    expect(Math.abs(shareOf(sessions) - shareOf([...new Set(sessions)]))).toBeLessThan(
-      trouble.ms > usualMs ? 0.08 : 0.04,
-    );
-    expect(Math.abs(shareOf(sessions) - 1 / instances)).toBeLessThan(0.12);
-    expect(run.total('dropped')).toBe(0);
-  });
+  // With seed 223, the failing users sit out so many rounds that they could be taken for spare ones.
+  it.each([...new Set([...seeds, 223])])(
+    'an instance that fails or is slow gets the share of its users (seed %i)',
+    (seed) => {
+      const { random, usualMs, load, login } = draw(seed);
+      const instances = random.pick([2, 3, 4]);
+      const [broken, brokenFromMs] = [Math.floor(random.between(0, instances)), random.pick([0, 8_000])];
+      const trouble = random.pick([{ status: 500, ms: 5 }, { ms: 3 * usualMs }, { status: 504, ms: 3 * usualMs }]);
+      const isBroken = (session: number): boolean => session % instances === broken;
+      const { from, run } = visit({
+        load,
+        login,
+        seconds: 100,
+        thinkMs: random.pick([0, 1_000]),
+        page: (session, atMs) =>
+          isBroken(session) && atMs >= brokenFromMs ? trouble : { ms: usualMs * random.between(0.7, 1.3) },
+      });
+      const sessions = from(60).map(({ session }) => session);
+      const shareOf = (some: readonly number[]): number => some.filter(isBroken).length / some.length;
+      // Slow users need further users beside them, which join gradually.
+      expect(Math.abs(shareOf(sessions) - shareOf([...new Set(sessions)]))).toBeLessThan(
+        trouble.ms > usualMs ? 0.08 : 0.04,
+      );
+      expect(Math.abs(shareOf(sessions) - 1 / instances)).toBeLessThan(0.12);
+      expect(run.total('dropped')).toBe(0);
+    },
+  );
 
   it.each(seeds)('a sound target gets no more logins than it has users at once (seed %i)', (seed) => {
     const { random, usualMs, load, login } = draw(seed);
