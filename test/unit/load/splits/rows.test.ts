@@ -9,6 +9,8 @@ import { countsOf, merged, planOf, runOf } from './a-run.ts';
 
 const byInstance = 'splitBy: { instance: { header: X-Node } }';
 const twoSteps = '{ name: a, request: { path: /a }, onFailure: continue }, { name: b, request: { path: /b } }';
+/** A handshake would add to the times that the site has drawn. */
+const freeConnections = { handshakeCpuMs: 0, roundTripMs: 0 };
 
 describe('a split by a header', () => {
   it.each(Array.from({ length: byDepth({ quick: 3, all: 12, soak: 200 }) }, (_, seed) => seed))(
@@ -19,13 +21,17 @@ describe('a split by a header', () => {
       const plan = await planOf({ config: byInstance, steps: twoSteps });
       const log: { step: string; value: string | undefined; hasFailed: boolean; ms: number }[] = [];
       const runs = ['eu', 'eu', 'us'].map((region) => {
-        const run = runOf(plan, (_, path) => {
-          const number = Math.floor(random() * valueCount);
-          const value = random() < 0.1 ? undefined : `web-${number}`;
-          const [hasFailed, ms] = [random() < 0.1, 10 + 3 * number * random()];
-          log.push({ step: path.slice(1), value, hasFailed, ms });
-          return { ms, status: hasFailed ? 500 : 200, headers: { 'X-Node': value } };
-        });
+        const run = runOf(
+          plan,
+          (_, path) => {
+            const number = Math.floor(random() * valueCount);
+            const value = random() < 0.1 ? undefined : `web-${number}`;
+            const [hasFailed, ms] = [random() < 0.1, 10 + 3 * number * random()];
+            log.push({ step: path.slice(1), value, hasFailed, ms });
+            return { ms, status: hasFailed ? 500 : 200, headers: { 'X-Node': value } };
+          },
+          freeConnections,
+        );
         return [region, run] as const;
       });
       const report = merged(runs);
@@ -46,7 +52,12 @@ describe('a split by a header', () => {
         for (const { value, response } of rows.filter(({ requests }) => requests >= 20)) {
           if (value === undefined) continue;
           const times = own.flatMap((each) => (each.value === value ? each.ms : [])).sort((one, other) => one - other);
-          expect(response.p50 / times[Math.ceil(times.length / 2) - 1]!).toBeCloseTo(1, 0.7);
+          const median = times[Math.ceil(times.length / 2) - 1]!;
+          // The generator adds a little to some times, but to none more than to their sum.
+          const addedMs = response.mean * response.count - sumBy(times, (ms) => ms);
+          expect(addedMs / response.count).toBeLessThan(0.2);
+          expect(response.p50).toBeGreaterThan(0.977 * median);
+          expect(response.p50).toBeLessThan(1.023 * (median + addedMs));
         }
       }
       const shuffled = merged(runs, (all) =>
