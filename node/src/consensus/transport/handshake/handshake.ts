@@ -19,7 +19,8 @@ export const handshakeTimeoutMs = 3_000;
 /** Our own messages contain at most six names, so a longer message does not come from tutti. */
 const maxReasonLength = 2_000;
 
-const invalidIdentity = 'sent an invalid identity';
+/** How old nodes refuse our hello. The second wording is that of 0.1.0. */
+const refusalOfOldNode = /sent an (invalid identity|identity that is not one)$/;
 
 export interface ProvenPeer {
   readonly peer: PeerIdentity;
@@ -94,7 +95,7 @@ export class DiallerHandshake implements Handshake {
 
   /** Old nodes miss a field in our hello, and call it invalid before they compare the versions. */
   #refusedFor(reason: string): HandshakeStep {
-    if (!reason.endsWith(invalidIdentity) || !isValid(this.hello)) return refusedByPeer(reason, this.#peerAddress);
+    if (!refusalOfOldNode.test(reason) || !isValid(this.hello)) return refusedByPeer(reason, this.#peerAddress);
     return { kind: 'refused', reason: `the node at ${this.#peerAddress} ${runsOldRelease}`, tell: false };
   }
 
@@ -216,7 +217,7 @@ function sanitize(message: string): string {
 }
 
 function malformed(address: string): HandshakeStep {
-  return { kind: 'refused', reason: `${address} ${invalidIdentity}`, tell: true };
+  return { kind: 'refused', reason: `${address} sent an invalid identity`, tell: true };
 }
 
 function outOfOrder(frame: WireFrame, peer: string): HandshakeStep {

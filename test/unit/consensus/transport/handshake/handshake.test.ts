@@ -204,12 +204,14 @@ describe('handshake', () => {
     expect(end.dialler).toMatchObject({ reason: expect.stringContaining(`version ${protocolVersion}`) as string });
   });
 
-  it('names a node of 0.9.0, whichever side dials', () => {
+  it('names a node of 0.9.0 or older, whichever side dials', () => {
     const old = { reason: expect.stringMatching(/runs tutti 0\.9\.0 or older: stop all nodes/) as string };
     const end = shakeHands({}, (frame) => (frame.kind === 'hello' ? { ...frame, protocolVersion: 6 } : frame));
     expect(end).toMatchObject({ acceptor: old, dialler: old });
-    const dialler = new DiallerHandshake(settings('a'), 'host-b:7000', 'b');
-    expect(dialler.receive({ kind: 'refused', reason: '10.0.0.1 sent an invalid identity' })).toMatchObject(old);
+    for (const reason of ['10.0.0.1 sent an invalid identity', '10.0.0.1 sent an identity that is not one']) {
+      const dialler = new DiallerHandshake(settings('a'), 'host-b:7000', 'b');
+      expect(dialler.receive({ kind: 'refused', reason })).toMatchObject(old);
+    }
   });
 
   const newer = { self: identity('a', { readableFormat: 8, neededFormat: 8 }) };
