@@ -16,7 +16,7 @@ const exclude = { quick: ['test/**/*.{long,soak}.test.ts'], all: ['test/**/*.soa
 const withProcesses = 'test/{integration,e2e}/**/*.test.ts';
 /** Chromium cancels its requests when an address of the machine changes, so these run before the tests with containers. */
 const withBrowser = [
-  'test/e2e/{distant-regions,history,import,live-page,odd-responses,reports,standalone-page}.long.test.ts',
+  'test/e2e/{distant-regions,import,live-page,odd-responses,reports,standalone-page}.long.test.ts',
   'test/integration/server/protected-reading.long.test.ts',
   'test/apps/*.test.ts',
 ];
@@ -34,6 +34,8 @@ const alone = [
   // These require that no load is late or lost, and generators yield the processor to any other program.
   'test/e2e/{import-log,pipelines,sound-run,leader-failure,true-figures}.long.test.ts',
   'test/e2e/distant-bytes.soak.test.ts',
+  // Only a valid run becomes a baseline.
+  'test/e2e/history{,-local}.long.test.ts',
   // Beside other tests, their sites would be slow at random, which is an ailment too.
   'test/apps/{ailments,replayed-log,row-locks,small-servers,three-limits}.soak.test.ts',
   'test/e2e/database-pool.soak.test.ts',

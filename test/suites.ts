@@ -71,7 +71,7 @@ const declared = {
     files: [
       'apps/**',
       'integration/{examples,import,load}/**',
-      'e2e/{capacity,code,database-pool,flow,guides,history,http2-servers,import*,nginx,odd-responses,other-servers}',
+      'e2e/{capacity,code,database-pool,flow,guides,history*,http2-servers,import*,nginx,odd-responses,other-servers}',
       'e2e/{otlp-*,outputs,*-page,*pipeline*,reports,resources,site,sockets,true-figures,try,url,warnings}',
     ],
     covers: ['node/src/{cli,import,lib,load,outputs,report,web}/**', 'docs/guides/**', 'examples/**', 'test/apps/**'],

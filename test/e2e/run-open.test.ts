@@ -1,16 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LiveRun, LiveView } from '../../node/src/load/result/progress.ts';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
 import { expectEndedAsJudged } from '../support/judged.ts';
-import { openServer } from '../integration/load/generator/run-iterations.ts';
-import { planWithBaseline } from './support/baseline-plan.ts';
-import { planFile } from './support/plan-file.ts';
 import { Started } from './support/started.ts';
 import { tuttiPath } from '../support/tutti-path.ts';
 
@@ -114,33 +108,4 @@ scenarios: [{ name: two, steps: [{ request: { method: GET, path: /a } }, { reque
     expectEndedAsJudged(await command.closed, report);
     expect(command.stdout).toContain(runId);
   });
-});
-
-it('compares each run from the page, and accepts only the first', { tags: 'long' }, async () => {
-  const [target, folder] = [
-    await openServer((_, response) => response.end()),
-    mkdtempSync(join(tmpdir(), 'tutti-open-')),
-  ];
-  const plan = planWithBaseline(Number(new URL(target.url).port)).replace(/metadata.*/, '');
-  const options = ['--open', '--baseline', 'recent', '--accept', '--generators', '1', '--metrics-addr', 'none'];
-  const environment = ['BROWSER=none', `XDG_STATE_HOME=${folder}`];
-  const command = new Started(['env', ...environment, tuttiPath, 'run', planFile(folder, plan), ...options]);
-  onTestFinished(async () => {
-    command.killGroup();
-    await target.close();
-    rmSync(folder, { recursive: true });
-  });
-  await command.says('the page stays');
-  const [, origin, token] = /live page: (\S+)\/#token=(\w+)/.exec(command.stderr)!;
-  const headers = { 'content-type': 'application/yaml', authorization: `Bearer ${token!}` };
-  const start = (body: string) => fetch(`${origin!}/config`, { method: 'POST', body, headers });
-
-  const refused = await start(plan.replace('target: 20', 'target: 10'));
-  expect([refused.status, await refused.text()]).toEqual([400, expect.stringContaining('the load has changed')]);
-  expect((await start(`${plan}# a comment`)).ok).toBe(true);
-  const report = await waitFor('the second result', 120_000, async () => {
-    const result = (await (await fetch(`${origin!}/result`, { headers })).json()) as RunReport;
-    return result.run.ended !== null && result;
-  });
-  expect(report).toMatchObject({ baseline: { kind: 'compared' }, thresholds: [{ passed: false }] });
 });
