@@ -23,11 +23,16 @@ const inPlaceholders = (text: string, random: Random, change: (name: string) => 
  * - A part of a list or a map needs no `dyn` around it in any field.
  * - The warnings about requests that are now sent rightly, fail, or are refused, are gone. So is that about
  *   rows that are certain to run out.
+ * - The advice about a missing Content-Type has other words.
  */
 function withoutIntendedChanges(accepted: Accepted['plan']): Accepted['plan'] {
   const json = JSON.stringify(accepted)
     .replaceAll(',"hasKeyOfType":true', '')
-    .replace(/\$\{dyn\(([\w.[\]]+)\)\}/g, '$${$1}');
+    .replace(/\$\{dyn\(([\w.[\]]+)\)\}/g, '$${$1}')
+    .replace(
+      /write it under (\\"\w+\\") instead of \\"body\\", or add the header/g,
+      'add the header, or write the body under $1',
+    );
   const { warnings: all = [], ...plan } = JSON.parse(json) as Accepted['plan'];
   const warnings = all.filter(({ code }) => warningCodes.includes(code) && code !== 'too_few_unique_rows');
   return warnings.length === 0 ? plan : { ...plan, warnings };
