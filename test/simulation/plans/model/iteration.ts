@@ -54,6 +54,8 @@ export interface Replay {
   /** The plan's variables, and those of the setup. */
   readonly variables: Map<string, Value>;
   hasSetupFailed: boolean;
+  /** Whether a user keeps a variable that is unset, so that its later iterations may fail before their first request. */
+  keepsUnsetVariable: boolean;
 }
 
 export function checkIn(

@@ -50,6 +50,7 @@ export function replay(
     stops: [],
     variables: variablesOf(plan, textVariables),
     hasSetupFailed: false,
+    keepsUnsetVariable: false,
   };
   const setup = exchanges.filter(sentBy(flatten(plan.setup)));
   const teardown = exchanges.filter(sentBy(flatten(plan.teardown)));
@@ -218,6 +219,7 @@ class User {
       ...extract.map(({ name }) => name),
     ]);
     for (const [name, value] of strand.variables) if (kept.includes(name)) visit?.variables.set(name, value);
+    if (visit && [...visit.variables.values()].includes(undefined)) this.#run.keepsUnsetVariable = true;
     this.#run.iterations.push(end(iteration, strand, !outcomes.includes(false)));
     this.#freeAtMs = iteration.endMs;
   }
