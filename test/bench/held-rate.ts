@@ -1,5 +1,5 @@
 // Finds the highest rate that one core holds, beside vegeta or the last release:
-//   scripts/with-node test/bench/held-rate.ts [row...] [--only tutti,0.8.0,vegeta] [--rates N,N] [--seconds 8] [--ramp 12] [--delay 50] [--source] [--write]
+//   scripts/with-node test/bench/held-rate.ts [row...] [--only tutti,release,vegeta] [--rates N,N] [--seconds 8] [--ramp 12] [--delay 50] [--source] [--write]
 // docs/performance.md has the method, and --write replaces the measured rows there. --rates runs each rate once, without
 // a search. Both versions of tutti are packed and installed, unless --source runs them from their source. Standard error
 // shows each run. Needs Linux, two cores and Go.
@@ -7,7 +7,7 @@ import { delimiter, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { outputOf } from '../apps/support/install.ts';
 import { exitOnSignals } from '../support/end-with-us.ts';
-import { findRelease } from '../support/releases.ts';
+import { findRelease, previousRelease } from '../support/releases.ts';
 import { tutti, vegeta, type Client } from './site-runs/clients.ts';
 import { delayMsOf, highestHeld, missOf, roundRates } from './site-runs/held.ts';
 import * as loads from './site-runs/loads.ts';
@@ -16,8 +16,8 @@ import { installPackage, installRelease, nodeFolder } from './site-runs/package.
 import { figure, percent, Tables } from './site-runs/tables.ts';
 
 const tools = ['tutti', 'vegeta'];
-/** The manual has no column for 0.8.0, so it runs only if --only names it. */
-const allTools = [...tools, '0.8.0'];
+/** The manual has no column for the last release, so it runs only if --only names it. */
+const allTools = [...tools, 'release'];
 const { values: options, positionals } = parseArgs({
   allowPositionals: true,
   options: {
@@ -94,7 +94,7 @@ async function search(client: Client, shape: loads.Shape, guess: number) {
 async function clientOf(tool: string): Promise<Client> {
   if (tool === 'vegeta') return vegeta;
   if (tool === 'tutti') return tutti(tool, options.source ? resolve('node/bin/tutti') : await installPackage());
-  return tutti(tool, await (options.source ? findRelease('eighth') : installRelease('eighth')));
+  return tutti(tool, await (options.source ? findRelease(previousRelease) : installRelease(previousRelease)));
 }
 
 const names = positionals.length > 0 ? positionals : Object.keys(kinds);
@@ -125,7 +125,7 @@ for (const name of names) {
   const [title, shape, ...guesses] = kinds[name]!;
   // vegeta extracts nothing, so rows with the same path share its search.
   const keyOf = (tool: string): string => `${tool} ${tool === 'vegeta' ? (shape.path ?? name) : name}`;
-  const guessOf = (tool: string): number | undefined => guesses[tools.indexOf(tool === '0.8.0' ? 'tutti' : tool)];
+  const guessOf = (tool: string): number | undefined => guesses[tools.indexOf(tool === 'release' ? 'tutti' : tool)];
   for (const client of clients) {
     const [key, guess] = [keyOf(client.name), guessOf(client.name)];
     if (guess !== undefined && !found.has(key)) found.set(key, await search(client, shape, guess));

@@ -10,6 +10,7 @@ import { parseArgs } from 'node:util';
 import { outputOf } from '../apps/support/install.ts';
 import { exitOnSignals } from '../support/end-with-us.ts';
 import { median } from '../support/quantile.ts';
+import { previousRelease } from '../support/releases.ts';
 import { h2load, oha, tutti, vegeta, wrk, type Client } from './site-runs/clients.ts';
 import * as loads from './site-runs/loads.ts';
 import { locust } from './site-runs/locust.ts';
@@ -209,7 +210,7 @@ if (options.write && (options.release || options.only !== undefined))
 exitOnSignals();
 const command = resolve(options.tutti ?? (await installPackage()));
 const ours = tutti('tutti', command);
-const released = options.release ? [tutti('0.8.0', await installRelease('eighth'))] : [];
+const released = options.release ? [tutti('release', await installRelease(previousRelease))] : [];
 process.env.PATH = [await nodeFolder(options.node), process.env.PATH].join(delimiter);
 // This process shares the core of the site, so that the clients have the other to themselves.
 await outputOf(['taskset', '--all-tasks', '--cpu-list', '--pid', '0', String(process.pid)]);
