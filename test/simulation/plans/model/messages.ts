@@ -103,10 +103,9 @@ export function redirected(
   if (location === undefined || step.followRedirects === false || checksRedirects) return null;
   const isAway = !location.startsWith('/');
   const becomesGet = status === 303 || (sent.method === 'POST' && (status === 301 || status === 302));
+  const written = Object.entries({ ...config.customHeaders, ...step.request!.headers });
   const hasSecret = (name: string): boolean =>
-    Object.entries({ ...config.customHeaders, ...step.request!.headers }).some(
-      ([key, value]) => key.toLowerCase() === name && /\b(?:env|secret)\./.test(String(value)),
-    );
+    /\b(?:env|secret)\./.test(String(written.findLast(([key]) => key.toLowerCase() === name)?.[1]));
   const isKept = (name: string): boolean =>
     !(becomesGet && name === 'content-type') &&
     !(isAway && !('credentialOrigins' in config) && (/auth|cookie|session|key$/.test(name) || hasSecret(name)));
