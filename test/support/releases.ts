@@ -20,7 +20,7 @@ export const releases = {
   seventh: '36f64d77afef6389e21ee2962aafa17f306b4e32',
   eighth: '84900b2ff319be783dbdfc25c36b95c086d7c380',
   ninth: '3560d069988c413e174fe5a0827e3f98628a38dc',
-  tenth: '1381e6c3d2790749f95805d54d71859b3a18a124',
+  tenth: '476f54409dde4f54103c51077a44890824de9d9b',
 } as const;
 export type Release = keyof typeof releases;
 /** The release before the current source, 0.9.0, which an upgrade starts from. */
