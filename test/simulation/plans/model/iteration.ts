@@ -54,8 +54,8 @@ export interface Replay {
   /** The plan's variables, and those of the setup. */
   readonly variables: Map<string, Value>;
   hasSetupFailed: boolean;
-  /** Whether a user keeps a variable that is unset, so that its later iterations may fail before their first request. */
-  keepsUnsetVariable: boolean;
+  /** Whether a user has lost a variable of `auth` or `customHeaders`, so that its iterations fail without a request. */
+  hasLostHeader: boolean;
 }
 
 export function checkIn(

@@ -137,7 +137,7 @@ export function checkRows(
     check(!isShared, 'no unique row is used twice', `${prefix} gave ${rowsOf(all, set).join()}`);
   }
   if (isStopped) return;
-  if ((hasUnseen && !run.keepsUnsetVariable) || all.some(({ exhausted }) => exhausted.length > 0))
+  if ((hasUnseen && !run.hasLostHeader) || all.some(({ exhausted }) => exhausted.length > 0))
     check(
       unique.some((use) => isUsedUp(run, use, unseen, generators)),
       'an iteration lacks a row only if none is left',

@@ -50,7 +50,7 @@ export function replay(
     stops: [],
     variables: variablesOf(plan, textVariables),
     hasSetupFailed: false,
-    keepsUnsetVariable: false,
+    hasLostHeader: false,
   };
   const setup = exchanges.filter(sentBy(flatten(plan.setup)));
   const teardown = exchanges.filter(sentBy(flatten(plan.teardown)));
@@ -219,7 +219,10 @@ class User {
       ...extract.map(({ name }) => name),
     ]);
     for (const [name, value] of strand.variables) if (kept.includes(name)) visit?.variables.set(name, value);
-    if (visit && [...visit.variables.values()].includes(undefined)) this.#run.keepsUnsetVariable = true;
+    const { auth, customHeaders } = this.#run.plan.config;
+    const inHeaders: readonly string[] = JSON.stringify([scenario.auth ?? auth, customHeaders]).match(/\w+/g)!;
+    for (const [name, value] of visit?.variables ?? [])
+      if (value === undefined && inHeaders.includes(name)) this.#run.hasLostHeader = true;
     this.#run.iterations.push(end(iteration, strand, !outcomes.includes(false)));
     this.#freeAtMs = iteration.endMs;
   }
