@@ -8,6 +8,7 @@ it('all names to which users of the previous release refer are still there', asy
   const today = await surfaceOf(join(import.meta.dirname, '../../node/bin/tutti'));
   for (const kind of Object.keys(released) as (keyof Surface)[]) {
     expect(released[kind].length, kind).toBeGreaterThan(20);
-    expect(released[kind].filter((name) => !today[kind].includes(name))).toEqual([]);
+    const lost = released[kind].filter((name) => !today[kind].includes(name));
+    expect(lost, kind).toEqual([]);
   }
 });

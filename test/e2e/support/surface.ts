@@ -1,9 +1,10 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:http';
 import { once } from 'node:events';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import * as z from 'zod';
 import { TestCluster } from './cluster.ts';
 import { run } from './tutti.ts';
 
@@ -15,8 +16,12 @@ export interface Surface {
   readonly settings: readonly string[];
   /** What `tutti/consensus` exports, types included. */
   readonly exports: readonly string[];
-  /** "GET /result run.id" for each property of an answer. */
+  /** "GET /run iterations.fired" for each property of an answer. */
   readonly fields: readonly string[];
+  /** "run.label" for each field that a result can have, and also "run.id required" if it is not optional. */
+  readonly result: readonly string[];
+  /** The codes of findings, and "sent_late requests" for each figure. */
+  readonly findings: readonly string[];
   /** "tutti_requests_total{region}" for each label. */
   readonly metrics: readonly string[];
 }
@@ -25,22 +30,62 @@ const commands = [
   ...'run init import try validate capacity runs report compare kube submit watch status stop result reload'.split(' '),
   ...'node cluster api-server scale restart credentials recover example completion'.split(' '),
 ];
-const reading = ['/health', '/health/cluster', '/ready', '/run', '/result'];
+const reading = ['/health', '/health/cluster', '/ready', '/run'];
+const findingTables = [
+  ['load/judge/measurement-codes.ts', 'measurementCodes'],
+  ['load/judge/course/codes.ts', 'courseCodes'],
+  ['load/judge/responses/sentences.ts', 'responseCodes'],
+  ['load/judge/split-findings.ts', 'splitCodes'],
+] as const;
 
 /** Collects the surface of a tutti in whose tree `program` is node/bin/tutti. */
 export async function surfaceOf(program: string): Promise<Surface> {
   const source = join(dirname(program), '../src');
-  const { settings } = (await import(pathToFileURL(join(source, 'settings/schema.ts')).href)) as {
-    readonly settings: Record<string, { readonly env: string; readonly flag: string | null }>;
-  };
+  const settings = await exportOf<Record<string, { readonly env: string; readonly flag: string | null }>>(
+    join(source, 'settings/schema.ts'),
+    'settings',
+  );
+  // A real result would not do, because its findings and other optional fields depend on how busy the machine is.
+  const result = await exportOf<z.ZodType>(join(source, 'load/result/schema/result-shape.ts'), 'resultShape');
   return {
     commands: (await Promise.all(commands.map((command) => flagsOf(program, command)))).flat().sort(),
     settings: Object.values(settings)
       .map(({ env, flag }) => `${env} ${flag ?? ''}`.trim())
       .sort(),
     exports: exportsOf(readFileSync(join(source, 'consensus/index.ts'), 'utf8')),
+    result: fieldsOf(z.toJSONSchema(result, { unrepresentable: 'any', cycles: 'throw' })),
+    findings: await findingsOf(source),
     ...(await answersOf(program)),
   };
+}
+
+async function exportOf<Value>(file: string, name: string): Promise<Value> {
+  return ((await import(pathToFileURL(file).href)) as Record<string, Value>)[name]!;
+}
+
+function fieldsOf(schema: z.core.JSONSchema.JSONSchema, path = ''): readonly string[] {
+  const { properties = {}, required = [], items, additionalProperties, anyOf = [], oneOf = [] } = schema;
+  const inner = (part: unknown, at: string): readonly string[] =>
+    typeof part === 'object' ? fieldsOf(part as typeof schema, at) : [];
+  const own = Object.entries(properties).flatMap(([name, field]) => {
+    const below = path === '' ? name : `${path}.${name}`;
+    return [below, ...(required.includes(name) ? [`${below} required`] : []), ...inner(field, below)];
+  });
+  const variants = [...anyOf, ...oneOf].flatMap((variant) => inner(variant, path));
+  return [...own, ...variants, ...inner(items, `${path}[]`), ...inner(additionalProperties, `${path}.*`)];
+}
+
+async function findingsOf(source: string): Promise<readonly string[]> {
+  const tables = await Promise.all(
+    findingTables
+      .filter(([file]) => existsSync(join(source, file)))
+      .map(([file, name]) =>
+        exportOf<Record<string, { readonly figures: readonly string[] }>>(join(source, file), name),
+      ),
+  );
+  return tables
+    .flatMap((table) => Object.entries(table))
+    .flatMap(([code, { figures }]) => [code, ...figures.map((figure) => `${code} ${figure}`)]);
 }
 
 async function flagsOf(program: string, command: string): Promise<readonly string[]> {

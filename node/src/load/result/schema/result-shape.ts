@@ -172,9 +172,9 @@ export const resultShape = object({
   scenarios: list(scenario),
   /** How each `dataFile` and data set was used. Omitted if the plan has none. */
   data: optional(list(dataUse)),
-  /** The same measurements by region. The list has one element if all nodes share a region. */
   /** Those that the plan has written, and then the default ones that had a value. Omitted if there are none. */
   splits: optional(list(split)),
+  /** The same measurements by region. The list has one element if all nodes share a region. */
   regions: list(region),
   books: iterations,
   /** Present if the plan has several loads, or one with `after`, `pacing` or `regions`. The shared load comes first. */
