@@ -32,7 +32,7 @@ const rehearsals = ['test/e2e/{rehearse-cloud,rehearse-compose,heal,linearizabil
 /** These run last, one at a time. */
 const alone = [
   // These require that no load is late or lost, and generators yield the processor to any other program.
-  'test/e2e/{import-log,pipelines,sound-run,leader-failure,true-figures}.long.test.ts',
+  'test/e2e/{import-log,pipelines,released-surface,sound-run,leader-failure,true-figures}.long.test.ts',
   'test/e2e/distant-bytes.soak.test.ts',
   // Only a valid run becomes a baseline.
   'test/e2e/history{,-local}.long.test.ts',

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:http';
 import { once } from 'node:events';
@@ -16,7 +16,7 @@ export interface Surface {
   readonly settings: readonly string[];
   /** What `tutti/consensus` exports, types included. */
   readonly exports: readonly string[];
-  /** "GET /run iterations.fired" for each property of an answer. */
+  /** "GET /result run.id" for each property of an answer. */
   readonly fields: readonly string[];
   /** "run.label" for each field that a result can have, and also "run.id required" if it is not optional. */
   readonly result: readonly string[];
@@ -30,13 +30,10 @@ const commands = [
   ...'run init import try validate capacity runs report compare kube submit watch status stop result reload'.split(' '),
   ...'node cluster api-server scale restart credentials recover example completion'.split(' '),
 ];
-const reading = ['/health', '/health/cluster', '/ready', '/run'];
-const findingTables = [
-  ['load/judge/measurement-codes.ts', 'measurementCodes'],
-  ['load/judge/course/codes.ts', 'courseCodes'],
-  ['load/judge/responses/sentences.ts', 'responseCodes'],
-  ['load/judge/split-findings.ts', 'splitCodes'],
-] as const;
+const reading = ['/health', '/health/cluster', '/ready', '/run', '/result'];
+/** A pause of the machine adds these to the result of one run and not the other, so only the schema can vouch for them. */
+const afterPause =
+  /^GET \/result (findings\[\]|verdict\.(notes|limitedBy)|tooShortFor|slowdowns|stalls|episodes|gravestEpisode)/;
 
 /** Collects the surface of a tutti in whose tree `program` is node/bin/tutti. */
 export async function surfaceOf(program: string): Promise<Surface> {
@@ -45,8 +42,11 @@ export async function surfaceOf(program: string): Promise<Surface> {
     join(source, 'settings/schema.ts'),
     'settings',
   );
-  // A real result would not do, because its findings and other optional fields depend on how busy the machine is.
   const result = await exportOf<z.ZodType>(join(source, 'load/result/schema/result-shape.ts'), 'resultShape');
+  const findingsPage = await exportOf<() => string>(
+    join(source, '../../scripts/lib/pages/findings.ts'),
+    'findingsPage',
+  );
   return {
     commands: (await Promise.all(commands.map((command) => flagsOf(program, command)))).flat().sort(),
     settings: Object.values(settings)
@@ -54,7 +54,7 @@ export async function surfaceOf(program: string): Promise<Surface> {
       .sort(),
     exports: exportsOf(readFileSync(join(source, 'consensus/index.ts'), 'utf8')),
     result: fieldsOf(z.toJSONSchema(result, { unrepresentable: 'any', cycles: 'throw' })),
-    findings: await findingsOf(source),
+    findings: findingsOf(findingsPage()),
     ...(await answersOf(program)),
   };
 }
@@ -75,17 +75,13 @@ function fieldsOf(schema: z.core.JSONSchema.JSONSchema, path = ''): readonly str
   return [...own, ...variants, ...inner(items, `${path}[]`), ...inner(additionalProperties, `${path}.*`)];
 }
 
-async function findingsOf(source: string): Promise<readonly string[]> {
-  const tables = await Promise.all(
-    findingTables
-      .filter(([file]) => existsSync(join(source, file)))
-      .map(([file, name]) =>
-        exportOf<Record<string, { readonly figures: readonly string[] }>>(join(source, file), name),
-      ),
-  );
-  return tables
-    .flatMap((table) => Object.entries(table))
-    .flatMap(([code, { figures }]) => [code, ...figures.map((figure) => `${code} ${figure}`)]);
+/** Each row of the page's tables begins with a code, and ends with its figures. */
+function findingsOf(page: string): readonly string[] {
+  const rows = page.slice(page.indexOf('\n## ')).matchAll(/^\| `(\w+)` .*\|(.*)\|$/gm);
+  return [...rows].flatMap(([, code, figures]) => [
+    code!,
+    ...(figures!.match(/\w+/g) ?? []).map((figure) => `${code} ${figure}`),
+  ]);
 }
 
 async function flagsOf(program: string, command: string): Promise<readonly string[]> {
@@ -120,7 +116,10 @@ async function answersOf(program: string): Promise<Pick<Surface, 'fields' | 'met
       reading.map(async (path) => propertiesOf(await cluster.client.get(path)).map((name) => `GET ${path} ${name}`)),
     );
     const metrics = await (await fetch(`http://${cluster.member('a').api}/metrics`)).text();
-    return { fields: [...new Set(fields.flat())].sort(), metrics: metricsOf(metrics) };
+    return {
+      fields: [...new Set(fields.flat())].filter((name) => !afterPause.test(name)).sort(),
+      metrics: metricsOf(metrics),
+    };
   } finally {
     await cluster.stop();
     target.closeAllConnections();
